@@ -155,6 +155,19 @@ class Archive:
         self.compare_all(self.of_snapshot)
 
 
+class Version050Test(Archive, LabTest):
+    """Covers declared key material, and four migrations whose Python runbook was killed.
+
+    They were killed after an unwrap, after initialize-cluster, after adding the temporary HSM, and after creating a KMS
+    key. The current runbook must finish each one without a duplicate or a leftover.
+    """
+
+    ARCHIVE = "version-0.5.0.tar.xz"
+    ANSWERS = 20
+    # Four migrations take too long for the default tests. The snapshots have the same contents as the files.
+    test_files_answer_as_they_did = None
+
+
 class Version040Test(Archive, LabTest):
     """Covers a key with a 128-byte ID, and two migrations whose Bash runbook was killed.
 

@@ -14,6 +14,7 @@ from .client import Client, Login, LoginFailed
 from .connection import KMS_USER, Connection, User
 from .credentials import Passwords
 from .errors import Failure, PermanentFailure, Silence, Throttled
+from .gate import Precondition
 from .keys import Key, key_from_list, link_pairs, owners_of, read_reference
 from .report import Report
 from .signing import Signer
@@ -59,10 +60,21 @@ class Account:
     def read(self, *words: str) -> Json:
         return run_as([self], lambda logins: self._tools.client.read(self.cluster.selector, logins, words))
 
-    def change(self, *words: str, retry: bool = True, together_with: Account | None = None) -> Json | None:
+    def change(self, *words: str, only_if: Precondition, retry: bool = True,
+               together_with: Account | None = None) -> Json | None:
         """Runs a command through the gate. For a replication, together_with is the user on the destination."""
-        accounts = [self, together_with] if together_with else [self]
-        return run_as(accounts, lambda logins: self._tools.client.change(self.cluster.selector, logins, words, retry))
+        return run_as([self, together_with] if together_with else [self],
+                      lambda logins: self._tools.client.change(self.cluster.selector, logins, words, only_if, retry))
+
+    def key_is_unchanged(self, key: Key, item: str) -> Precondition:
+        """Returns the precondition that one of the user's keys is still as an earlier list showed it."""
+        def holds() -> bool:
+            listed = self.find_keys(key.filter).get(key.reference)
+            # A key without a label is compared under the label that its copy gets.
+            return (listed is not None and listed.label in (key.label, "") and listed.has_same_type(key)
+                    and (listed.material, listed.settings) == (key.material, key.settings))
+
+        return Precondition(item, f"Key {key.reference} exists unchanged on the {self.cluster.side}.", holds)
 
     def require_every_hsm(self) -> None:
         if not self.user.is_assumed:
@@ -145,9 +157,11 @@ class Account:
             return False
         return True
 
-    def forget_login(self) -> None:
-        """Makes check_login test a working password again, as is necessary after AWS has replaced the HSMs."""
-        self.can_log_in = False
+    def repeat_login(self) -> None:
+        """Tests a working password again, because someone may have changed it, or new HSMs may have an older one."""
+        if self.can_log_in:
+            self.can_log_in = False
+            self.attempt_login()
 
     def forget_rejection(self) -> None:
         self._tools.rejected.forget(self.cluster.id, self.name)

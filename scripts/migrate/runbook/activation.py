@@ -15,8 +15,10 @@ from .aws import Aws
 from .cluster import Cluster
 from .connection import ADMIN
 from .errors import Failure, Fatal, UsageError
-from .files import flush, make_directory, read_possibly_truncated
+from .files import flush, make_directory, read_possibly_truncated, write_durably
+from .gate import Precondition
 from .host import Host
+from .ledger import CLUSTER
 from .options import Options
 from .report import Level, Report
 from .signing import Signer
@@ -40,6 +42,7 @@ class CertificateAuthority:
     def __init__(self, runbook_directory: Path, state_directory: Path, options: Options, host: Host, signer: Signer,
                  report: Report) -> None:
         self._directory = runbook_directory / f"ca-{options.mode}"
+        self._identity_directory = runbook_directory / f"identity-{options.mode}"
         self.certificate = options.ca_cert or self._directory / "customerCA.crt"
         self.key = options.ca_key or self._directory / "customerCA.key"
         self._drafts = state_directory
@@ -66,6 +69,13 @@ class CertificateAuthority:
         if from_key != from_certificate:
             self._report.finding(Level.STOP, "The key in --ca-key doesn't match the certificate in --ca-cert. Specify "
                                  "a certificate and a private key that belong to the same CA.")
+            return
+        try:
+            request = self._signer.openssl(self.key, "req", "-new", "-key", str(self.key), "-subj", "/CN=Test")
+            self._host.output("openssl", "verify", "-CAfile", str(self.certificate), str(self._issue(request)))
+        except Failure as failure:
+            self._report.finding(Level.STOP, f"The CA in --ca-cert can't issue a valid certificate. {failure} Specify "
+                                 "a self-signed CA certificate that hasn't expired.")
 
     def provide(self, cluster: Cluster) -> Path | None:
         """Creates or repairs the CA. Returns its certificate, or None if an earlier run used another CA."""
@@ -77,8 +87,9 @@ class CertificateAuthority:
             self._report.say(f"Create a certificate authority (CA) in the directory {self._directory}, if it doesn't "
                              "already contain one.")
             return self.certificate
-        self._report.note(f"The new cluster's CA is in {self._directory}. Every client needs customerCA.crt. Move "
-                          "customerCA.key to secure storage, and don't lose it.")
+        self._report.note(f"The new cluster's CA is in {self._directory}. Every client needs customerCA.crt. The "
+                          "private key customerCA.key isn't encrypted. Move it to secure storage before you copy this "
+                          "directory anywhere, and don't lose it.")
         try:
             if not is_initialized(cluster):
                 self._provide_key()
@@ -127,16 +138,30 @@ class CertificateAuthority:
         self._report.note(f"{problem} Don't delete the file {configuration.ca_file}, because it may be the only intact "
                           "copy of the CA certificate.")
 
+    def save_identity_certificates(self, cluster: Cluster) -> None:
+        """Uses the file names of "Verify the identity of your cluster's HSM" in the AWS CloudHSM User Guide."""
+        if is_initialized(cluster) or self._options.dry_run:
+            return
+        make_directory(self._identity_directory)
+        for name, text in cluster.description.identity_certificates:
+            extension = "csr" if name == "ClusterCsr" else "crt"
+            write_durably(self._identity_directory / f"{cluster.id}_{name}.{extension}", text)
+        self._report.note("AWS no longer shows the certificates that prove the identity of the new cluster's first "
+                          f"HSM. The runbook saved them in {self._identity_directory}, but didn't verify them.")
+
     def sign(self, request: str) -> Path:
         """Signs a cluster's certificate signing request, and returns the certificate file."""
-        request_file, certificate = self._host.scratch / "cluster.csr", self._host.scratch / "cluster.crt"
         if self._options.dry_run:
             self._report.say(f"Sign the cluster's certificate signing request with the CA's private key {self.key}.")
-            return certificate
-        request_file.write_text(request)
+            return self._host.scratch / "cluster.crt"
         for path in self.key, self.certificate:  # The operator or an earlier version may have just written them.
             with contextlib.suppress(OSError):
                 flush(path)
+        return self._issue(request)
+
+    def _issue(self, request: str) -> Path:
+        request_file, certificate = self._host.scratch / "cluster.csr", self._host.scratch / "cluster.crt"
+        request_file.write_text(request)
         self._signer.openssl(self.key, "x509", "-req", "-in", str(request_file), "-CA", str(self.certificate),
                              "-CAkey", str(self.key), "-sha256", "-days", VALID_DAYS,
                              "-set_serial", f"0x{secrets.token_hex(16)}", "-out", str(certificate))
@@ -146,10 +171,14 @@ class CertificateAuthority:
 def initialize(cluster: Cluster, authority: CertificateAuthority, aws: Aws, waiter: Waiter) -> None:
     if is_initialized(cluster):
         return
+    identity = cluster.description.identity_certificates
+    only_if = Precondition(CLUSTER, f"Cluster {cluster.id} is uninitialized, and has the same first HSM.",
+                           lambda: cluster.describe().identity_certificates == identity and not is_initialized(cluster))
     try:
-        certificate = authority.sign(cluster.description.certificate_request)
+        certificate = authority.sign(dict(identity).get("ClusterCsr", ""))
         aws.change(cluster.region, "cloudhsmv2", "initialize-cluster", "--cluster-id", cluster.id,
-                   "--signed-cert", f"file://{certificate}", "--trust-anchor", f"file://{authority.certificate}")
+                   "--signed-cert", f"file://{certificate}", "--trust-anchor", f"file://{authority.certificate}",
+                   only_if=only_if)
     except Failure as failure:
         raise Fatal(f"Can't initialize {cluster.id}. {failure}") from None
     waiter.for_aws(f"Waiting for {cluster.id} to be initialized", 60,
@@ -169,11 +198,16 @@ def choose_first_password(source: Cluster, cluster: Cluster, users: Users, repor
 
 
 def activate(cluster: Cluster, users: Users, waiter: Waiter) -> None:
+    def is_unactivated() -> bool:
+        cluster.list_users()
+        return cluster.user(FIRST_ADMIN).role != ADMIN
+
     if cluster.description.state == "ACTIVE":
         return
     if cluster.user(FIRST_ADMIN).role != ADMIN:
         try:
-            users.run_with_new_password(None, ["cluster", "activate"], cluster.passwords[FIRST_ADMIN, ADMIN])
+            users.run_with_new_password(None, ["cluster", "activate"], cluster.passwords[FIRST_ADMIN, ADMIN],
+                                        Precondition(CLUSTER, f"Cluster {cluster.id} has no admin.", is_unactivated))
         except Failure as failure:
             with contextlib.suppress(Failure):
                 cluster.list_users()  # The command may have worked anyway.

@@ -12,6 +12,7 @@ from .accounts import Account
 from .client import Client
 from .errors import Failure
 from .files import OWNERSHIP_MARK, choose_directory, remove
+from .gate import Precondition
 from .host import sleep
 from .options import Options
 from .report import Report
@@ -48,18 +49,19 @@ class Approvals:
         self._signature_names: set[str] = set()
 
     def obtain(self, requester: Account, candidates: Sequence[Account], required: int, purpose: str,
-               details: Sequence[str], token_options: Sequence[str]) -> str:
+               details: Sequence[str], token_options: Sequence[str], only_if: Precondition) -> str:
         """Has a new token signed, and returns the path of the signed token file.
 
         The purpose is a sentence that tells the approvers what they are approving. The token is valid for one command,
-        and only in the requester's current session.
+        and only in the requester's current session. only_if is the precondition of that command.
         """
         approvers = registered_approvers(candidates, required)
         self._signature_names.update(f"{name}.sig" for name in requester.cluster.users)
         token_file, signed_file = self._scratch / "token.json", self._scratch / "approved.json"
         names, deadline = listing(approver.name for approver in approvers), time.monotonic() + self._seconds
         while True:
-            requester.change("quorum", "token-sign", "generate", "--token", str(token_file), *token_options)
+            requester.change("quorum", "token-sign", "generate", "--token", str(token_file), *token_options,
+                             only_if=only_if)
             if self._is_dry_run:
                 self._report.say(f"Wait until {required} of these users have signed the token: {names}.")
                 return str(signed_file)

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from typing import Mapping, Sequence
 
 from .errors import Failure
-from .gate import READ_ONLY_AWS, Gate, require_read_only
+from .gate import READ_ONLY_AWS, Gate, Precondition, require_read_only
 from .host import Host, Outcome
 from .text import printable
 from .values import Json
@@ -27,6 +27,8 @@ API_MODEL_ADDITIONS = {"version": 1.0, "merge": {"shapes": {
 # The prefixes of the error codes with which any AWS service rejects a request without acting on it.
 COMMON_REJECTIONS = ("AccessDenied", "ExpiredToken", "InvalidSignature", "Throttling", "UnrecognizedClient",
                      "Validation")
+
+IDENTITY_FIELDS = ("ClusterCsr", "HsmCertificate", "AwsHardwareCertificate", "ManufacturerHardwareCertificate")
 
 
 class AwsError(Failure):
@@ -63,7 +65,7 @@ class Description:
     subnets: tuple[str, ...] = ()
     hsms: tuple[Hsm, ...] = ()
     certificate: str = ""
-    certificate_request: str = ""
+    identity_certificates: tuple[tuple[str, str], ...] = ()  # By field name. AWS shows them until initialization.
     tags: tuple[tuple[str, str], ...] = ()
 
     @property
@@ -102,7 +104,7 @@ def read_description(cluster: Json) -> Description:
         subnets=tuple(map(str, subnets.values())),
         hsms=tuple(hsm for hsm in hsms if hsm.state != "DELETED"),
         certificate=cluster["Certificates"]["ClusterCertificate"].text_or(""),
-        certificate_request=cluster["Certificates"]["ClusterCsr"].text_or(""),
+        identity_certificates=tuple((name, cluster["Certificates"][name].text_or("")) for name in IDENTITY_FIELDS),
         tags=read_tags(cluster))
 
 
@@ -138,12 +140,12 @@ class Aws:
         require_read_only(READ_ONLY_AWS, words)
         return self._run(region, words, "text").split()
 
-    def change(self, region: str, *words: str) -> Json | None:
+    def change(self, region: str, *words: str, only_if: Precondition) -> Json | None:
         """Runs a command through the gate. Returns None in a dry run."""
         # If a response is lost, an automatic retry by aws would create a second resource. A retry of
         # modify-cluster would be rejected, which would hide that the first request took effect.
         variables = {"AWS_MAX_ATTEMPTS": "1"} if words[1].startswith(("create-", "copy-", "modify-")) else {}
-        return self._gate.change(["aws", *words, "--region", region, *self.endpoint_options], "",
+        return self._gate.change(["aws", *words, "--region", region, *self.endpoint_options], "", only_if,
                                  lambda: self._run_for_json(region, words, variables))
 
     def parse_only(self, region: str, *words: str) -> str:

@@ -3,22 +3,31 @@
 AWS has no operation that creates a backup, but it creates one whenever an HSM is deleted. This module therefore adds a
 temporary HSM to the source and deletes it. HSMs have no tags, so the record "extra-hsm" identifies it: first by the IP
 address that is about to be requested, and then by its ID. An HSM that the record doesn't name is never deleted.
+
+An address and a chosen backup are only intentions, so both expire. Someone else's HSM can get the address later, and an
+old backup restores passwords, users, and keys that have been replaced since. The HSM's ID doesn't expire.
 """
 
 from __future__ import annotations
 
+import contextlib
+import itertools
 import re
 from dataclasses import dataclass
-from typing import Callable
+from typing import Callable, Sequence
 
 from .aws import COMMON_REJECTIONS, Aws, AwsError, read_tags
 from .cluster import Cluster
-from .errors import Failure, Fatal
+from .connection import CRYPTO_USER
+from .errors import Failure, Fatal, NotSent, PermanentFailure
+from .gate import Precondition
 from .keys import TAG
+from .ledger import CLUSTER, Ledger
 from .options import Options
 from .plan import REPLAN, Plan
 from .report import Level, Report
 from .state import Progress, digest
+from .text import plural
 from .values import Json
 from .waiting import Waiter
 
@@ -26,6 +35,9 @@ AWS_COMMANDS = ["cloudhsmv2 delete-hsm --cluster-id ID --hsm-id ID",
                 "cloudhsmv2 copy-backup-to-region --backup-id ID --destination-region REGION "
                 "--tag-list Key=KEY,Value=VALUE"]
 EXTRA_HSM, OLD_BACKUPS, BACKUP_PLAN = "extra-hsm", "old-backups", "backup-plan"
+ADDRESS_HOURS = 1
+BACKUP_HOURS = 4  # Allows for deleting the HSM, creating the backup, and copying it.
+EXPIRED = 0  # The time of a record that must not be used.
 # The prefixes of the error codes with which AWS rejects a request.
 REJECTIONS = ("CloudHsm", *COMMON_REJECTIONS)
 
@@ -46,18 +58,27 @@ def read_backup(entry: Json) -> Backup:
                   entry["SourceBackup"].text_or(""), read_tags(entry))
 
 
+def usable(backups: Sequence[Backup]) -> list[Backup]:
+    return [backup for backup in backups if backup.state in ("READY", "CREATE_IN_PROGRESS")]
+
+
 class Backups:
-    def __init__(self, source: Cluster, plan: Plan, options: Options, progress: Progress, aws: Aws, waiter: Waiter,
-                 report: Report) -> None:
+    def __init__(self, source: Cluster, plan: Plan, options: Options, progress: Progress, ledger: Ledger, aws: Aws,
+                 waiter: Waiter, report: Report) -> None:
         self._source = source
         self._region = plan.destination.region
-        self._zone = plan.extra_hsm_zone
+        self._plan = plan
+        self._needed_hsms = min(2, plan.source.hsms)  # By default, the client can't use a key on only one HSM.
         self._plan_digest = digest(suffix=plan.path.read_bytes())
         self._options = options
         self._progress = progress
+        self._ledger = ledger
         self._aws = aws
         self._waiter = waiter
         self._report = report
+
+    def _is_recent(self, saved_at: str, hours: int) -> bool:
+        return saved_at.isdecimal() and abs(self._waiter.now() - int(saved_at)) < hours * 3600
 
     # The temporary HSM
 
@@ -65,68 +86,124 @@ class Backups:
     def may_have_extra_hsm(self) -> bool:
         return bool(self._progress.read(EXTRA_HSM))
 
+    def _recorded_hsm(self) -> tuple[str, bool]:
+        """Returns the ID of the HSM that matches the record, if any, and whether the record still proves anything."""
+        name, _, saved_at = (self._progress.read(EXTRA_HSM) or "").partition(" ")
+        hsm_id = next((hsm.id for hsm in self._source.description.hsms if name and name in (hsm.id, hsm.address)), "")
+        if not saved_at:  # Earlier releases saved an address without a time.
+            return hsm_id, hsm_id == name or self._progress.has_earlier_release
+        return hsm_id, self._is_recent(saved_at, ADDRESS_HOURS)
+
     def find_extra_hsm(self) -> str:
         """Returns the ID of the temporary HSM if the source's last description shows it."""
-        record = self._progress.read(EXTRA_HSM)
-        hsm_id = next((hsm.id for hsm in self._source.description.hsms if record and record in (hsm.id, hsm.address)),
-                      "")
-        if hsm_id and hsm_id != record:
-            self._progress.save(EXTRA_HSM, hsm_id)
+        hsm_id, is_proven = self._recorded_hsm()
+        if not (hsm_id and is_proven):
+            return next((hsm.id for hsm in self._source.description.hsms if hsm.id in self._options.adopted), "")
+        self._progress.save(EXTRA_HSM, hsm_id)
+        self._ledger.claim(hsm_id)
         return hsm_id
 
-    def _free_addresses(self) -> tuple[str, list[str]]:
+    def _has_no_temporary_keys(self) -> Precondition:
+        def holds() -> bool:
+            return not any(self._plan.looks_temporary(key) for account in self._source.accounts(CRYPTO_USER)
+                           if account.can_log_in
+                           for key in account.find_keys(f"attr.label={TAG}-{account.name}").values())
+
+        return Precondition(CLUSTER, "The source has no transport key that the clone would inherit.", holds)
+
+    def _free_addresses(self, zone: str) -> tuple[str, list[str]]:
         """Returns the zone for the temporary HSM, and addresses in that zone's subnet that no HSM uses."""
         hsms = self._source.description.hsms
         for hsm in hsms:
             match = re.fullmatch(r"([0-9.]+)\.([0-9]+)", hsm.address)
-            if match and self._zone in (hsm.zone, "any"):
+            if match and zone in (hsm.zone, "any"):
                 # A subnet has at least 16 addresses, so it contains the block of 16 around an HSM's address.
                 addresses = [f"{match[1]}.{int(match[2]) // 16 * 16 + offset}" for offset in range(14, 7, -1)]
                 return hsm.zone, [address for address in addresses if all(address != each.address for each in hsms)]
-        raise Fatal(f"Can't add a temporary HSM in the planned Availability Zone, {self._zone}. The source cluster "
+        raise Fatal(f"Can't add a temporary HSM in the planned Availability Zone, {zone}. The source cluster "
                     "has no HSM in that zone. The runbook needs an existing HSM's IP address to determine the subnet's "
                     f"address range. {REPLAN}")
 
-    def _add_extra_hsm(self) -> str:
-        zone, addresses = self._free_addresses()
+    def _address_is_free(self, address: str) -> Precondition:
+        return Precondition("", f"None of the source's HSMs has the address {address}.",
+                            lambda: all(hsm.address != address for hsm in self._source.describe().hsms),
+                            lambda: self._progress.save(EXTRA_HSM, f"{address} {self._waiter.now()}"))
+
+    def _add_extra_hsm(self, planned_zone: str, is_replacement: bool = False) -> str:
+        zone, addresses = self._free_addresses(planned_zone)
         problem = "The runbook found no free IP address for the temporary HSM."
         for address in addresses:
-            self._progress.save(EXTRA_HSM, address)
+            only_if = self._address_is_free(address)
             try:
-                response = self._aws.change(self._source.region, "cloudhsmv2", "create-hsm", "--cluster-id",
-                                            self._source.id, "--availability-zone", zone, "--ip-address", address)
+                response = self._aws.change(
+                    self._source.region, "cloudhsmv2", "create-hsm", "--cluster-id", self._source.id,
+                    "--availability-zone", zone, "--ip-address", address,
+                    only_if=only_if if is_replacement else self._has_no_temporary_keys().along_with(only_if))
                 hsm_id = response["Hsm"]["HsmId"].text() if response else "NEW-HSM"
+            except NotSent as failure:
+                raise Fatal(str(failure)) from None
             except Failure as failure:
                 problem, code = str(failure), failure.code if isinstance(failure, AwsError) else ""
                 if code.startswith(REJECTIONS) and "InternalFailure" not in code:
-                    # No HSM was created. If the record remained, a later run would delete any HSM with this address.
-                    self._progress.forget(EXTRA_HSM)
+                    self._progress.forget(EXTRA_HSM)  # No HSM was created.
+                else:
+                    self._resolve_unknown_outcome(address)
                 if code == "CloudHsmInvalidRequestException":
                     continue  # The address may be in use.
                 break
             self._progress.save(EXTRA_HSM, hsm_id)
-            self._waiter.for_aws(f"Waiting for {hsm_id} to become active", 60,
-                                 lambda: self._source.is_idle_with_hsm(hsm_id))
+            self._source.await_hsm(hsm_id)
             return hsm_id
-        raise Fatal(f"Can't add a temporary HSM to the source to trigger a backup. {problem} To use an existing backup "
-                    "instead, pass --backup-id.")
+        raise Fatal(f"Can't add a temporary HSM to the source. {problem} To use an existing backup instead of "
+                    "triggering one, pass --backup-id.")
 
-    def _delete_extra_hsm(self, hsm_id: str) -> None:
+    def _resolve_unknown_outcome(self, address: str) -> None:
+        """If the request created no HSM, an HSM that gets the address later must not be taken for the temporary one."""
+        self._waiter.pause(30)
+        with contextlib.suppress(Failure):
+            self._source.describe()
+            if not self.find_extra_hsm():
+                self._progress.save(EXTRA_HSM, f"{address} {EXPIRED}")
+
+    def _has_enough_hsms(self, without: str) -> bool:
+        return sum(hsm.state == "ACTIVE" and hsm.id != without
+                   for hsm in self._source.description.hsms) >= self._needed_hsms
+
+    def _delete_extra_hsm(self, hsm_id: str, is_for_backup: bool) -> None:
+        def is_spare() -> bool:
+            self._source.describe()
+            return self._has_enough_hsms(without=hsm_id)
+
+        advice = (f"The source needs {plural(self._needed_hsms, 'active HSM')}. If someone has deleted one, add "
+                  "another HSM to the source. Then run the same command again.")
+        only_if = Precondition("", f"The source has enough active HSMs without {hsm_id}.", is_spare)
         if hsm_id:
             try:
-                self._aws.change(self._source.region, "cloudhsmv2", "delete-hsm", "--cluster-id", self._source.id,
-                                 "--hsm-id", hsm_id)
+                self._aws.change(
+                    self._source.region, "cloudhsmv2", "delete-hsm", "--cluster-id", self._source.id, "--hsm-id",
+                    hsm_id, only_if=self._has_no_temporary_keys().along_with(only_if) if is_for_backup else only_if)
             except Failure as failure:
-                raise Fatal(f"Can't delete the temporary HSM {hsm_id} from the source. {failure}") from None
+                raise Fatal(f"Can't delete the temporary HSM {hsm_id} from the source. {failure} "
+                            f"{'' if self._has_enough_hsms(without=hsm_id) else advice}".strip()) from None
             self._waiter.for_aws(f"Waiting for {hsm_id} to be deleted", 60, self._source.is_idle)
+            # AWS has no conditional deletion, so someone else may have deleted an HSM at the same moment.
+            if not self._options.dry_run and not self._has_enough_hsms(without=hsm_id):
+                replacement = self._add_extra_hsm("any", is_replacement=True)
+                raise Fatal(f"The source lost another HSM while {hsm_id} was being deleted, so the runbook added the "
+                            f"temporary HSM {replacement}. {advice}")
         self._progress.forget(EXTRA_HSM)
 
     def delete_extra_hsm_of_earlier_run(self) -> None:
-        self._delete_extra_hsm(self.find_extra_hsm())
+        self._delete_extra_hsm(self.find_extra_hsm(), is_for_backup=False)
 
-    def check_damaged_record(self) -> None:
-        """A truncated record could match the wrong HSM, so the operator has to identify the temporary one."""
-        hsms = self._source.description.hsms
+    def check_record(self) -> None:
+        """An expired or truncated record could match the wrong HSM, so the operator has to identify the right one."""
+        hsms, (hsm_id, is_proven) = self._source.description.hsms, self._recorded_hsm()
+        if hsm_id and not is_proven and hsm_id not in self._options.adopted:
+            self._report.finding(Level.STOP, f"The source's HSM {hsm_id} has the IP address that an earlier run "
+                                 "requested for its temporary HSM, but that run never saw the HSM. Look up its "
+                                 f"CreateHsm event in CloudTrail. If the runbook created it, pass --adopt {hsm_id} to "
+                                 f"have it deleted. Otherwise, delete the file {self._progress.directory / EXTRA_HSM}.")
         if self._progress.exists(EXTRA_HSM) and not self.may_have_extra_hsm and len(hsms) > self._source.planned.hsms:
             for hsm in hsms:
                 self._report.fail("An earlier run may have added a temporary HSM to the source. The runbook can't "
@@ -136,71 +213,91 @@ class Backups:
 
     def report_extra_hsm(self) -> None:
         if self.may_have_extra_hsm:
-            self._report.note(f"The source may still have the temporary HSM ({self._progress.read(EXTRA_HSM)}) that "
-                              "the runbook added. AWS charges for that HSM until it is deleted. To delete the HSM, run "
-                              "the runbook again.")
+            with contextlib.suppress(Failure):
+                self._source.describe()  # An interrupted run can still save the ID.
+            name = self.find_extra_hsm() or (self._progress.read(EXTRA_HSM) or "").partition(" ")[0]
+            self._report.note(f"The source may still have the temporary HSM ({name}) that the runbook added. AWS "
+                              "charges for that HSM until it is deleted. To delete the HSM, run the runbook again.")
 
     # Backups
 
     def _list(self, region: str, *options: str) -> list[Backup]:
-        """Returns the backups that are ready or being created, newest first."""
+        """Returns the backups in every state, newest first."""
         try:
             entries = self._aws.read(region, "cloudhsmv2", "describe-backups", *options)["Backups"].array()
             backups = sorted(map(read_backup, entries), key=lambda backup: backup.created)
         except Failure as failure:
             raise Failure(f"Can't list the backups in {region}. {failure}") from None
-        return [backup for backup in reversed(backups) if backup.state in ("READY", "CREATE_IN_PROGRESS")]
+        return backups[::-1]
 
     def _list_source(self) -> list[Backup]:
         return self._list(self._source.region, "--filters", f"clusterIds={self._source.id}")
 
     def _read_old_backups(self) -> str | None:
-        """Returns the record of the backups that existed before the temporary HSM was added, or None.
+        """Returns the record of the backups that existed before the temporary HSM was deleted, or None.
 
-        A record from another plan is ignored, because that plan's backup may contain users and keys that have been
-        deleted since.
+        A record from another plan is ignored, and so is one that has expired.
         """
-        return self._progress.read(OLD_BACKUPS) if self._progress.read(BACKUP_PLAN) == self._plan_digest else None
+        plan_digest, _, saved_at = (self._progress.read(BACKUP_PLAN) or "").partition(" ")
+        is_valid = plan_digest == self._plan_digest and self._is_recent(saved_at, BACKUP_HOURS)
+        return self._progress.read(OLD_BACKUPS) if is_valid else None
 
     @property
     def has_started(self) -> bool:
         return self._read_old_backups() is not None
 
-    def _find_new_backup(self) -> Backup | None:
-        """Returns the source's newest backup if it didn't exist before the temporary HSM was added."""
-        old, backups = self._read_old_backups(), self._list_source()
-        return backups[0] if backups and old is not None and f"{backups[0].id}," not in old else None
+    def _list_new_backups(self) -> list[Backup]:
+        """Returns the source's backups that are newer than every backup in the record."""
+        old = self._read_old_backups()
+        if old is None:
+            return []
+        old_ids = re.findall(r"backup-\w+", old)
+        return list(itertools.takewhile(lambda backup: backup.id not in old_ids, self._list_source()))
 
     def _record_old_backups(self) -> None:
         self._progress.save(OLD_BACKUPS, " ".join(f"{backup.id},{backup.state}" for backup in self._list_source()))
-        self._progress.save(BACKUP_PLAN, self._plan_digest)  # Saved last, so that a crash can't validate an old list.
+        # This record is saved last, so that a crash can't validate an old list.
+        self._progress.save(BACKUP_PLAN, f"{self._plan_digest} {self._waiter.now()}")
 
     def _create_backup(self) -> str:
         hsm_id = self.find_extra_hsm()
-        if not hsm_id and not self._find_new_backup():
+        if not hsm_id and not usable(self._list_new_backups()):
             self._report.say("To trigger a backup, the runbook will add an HSM to the source and then delete it.")
+            hsm_id = self._add_extra_hsm(self._plan.extra_hsm_zone)
+        if hsm_id:
             self._record_old_backups()
-            hsm_id = self._add_extra_hsm()
-        elif not self.has_started:  # A crash damaged the record, or the plan has changed.
-            self._record_old_backups()
-        self._delete_extra_hsm(hsm_id)
-        return self._await_backup("Waiting for the backup to become ready", 60, "NEW-BACKUP", self._find_new_backup)
+        self._delete_extra_hsm(hsm_id, is_for_backup=True)
+        return self._await_backup("Waiting for the backup to become ready", 60, "NEW-BACKUP", self._list_new_backups)
 
-    def _await_backup(self, activity: str, minutes: int, placeholder: str, find: Callable[[], Backup | None]) -> str:
+    def _await_backup(self, activity: str, minutes: int, placeholder: str, find: Callable[[], list[Backup]]) -> str:
+        """AWS has no state for a failed backup, so this assumes that such a backup is deleted or disappears."""
         backup_id = placeholder
 
         def is_ready() -> bool:
             nonlocal backup_id
-            backup = find()
-            backup_id = backup.id if backup else placeholder
-            return backup is not None and backup.state == "READY"
+            backups = find()
+            if usable(backups):
+                backup_id = usable(backups)[0].id
+            elif backups or backup_id != placeholder:
+                raise PermanentFailure("The backup has failed, was deleted, or is too old to use. Run the same command "
+                                       "again.")
+            return any((backup.id, backup.state) == (backup_id, "READY") for backup in backups)
 
         self._waiter.for_aws(activity, minutes, is_ready)
         return backup_id
 
-    def _find_copy(self, original: str) -> Backup | None:
-        """Returns a backup's copy in the destination's Region."""
-        return next((backup for backup in self._list(self._region) if backup.source_backup == original), None)
+    def _list_copies(self, original: str) -> list[Backup]:
+        """Returns a backup's copies in the destination's Region."""
+        return [backup for backup in self._list(self._region) if backup.source_backup == original]
+
+    def is_usable(self, region: str, backup_id: str) -> Precondition:
+        def holds() -> bool:
+            backups = self._list(region, "--filters", f"backupIds={backup_id}")
+            return [backup.state for backup in backups] == ["READY"] and (bool(self._options.backup_id)
+                                                                          or self.has_started)
+
+        return Precondition(CLUSTER, f"Backup {backup_id} is ready." if self._options.backup_id else
+                            f"Backup {backup_id} is ready, and less than {BACKUP_HOURS} hours old.", holds)
 
     def _find_copied_backup(self) -> str:
         """Returns the ID of a backup that an unfinished run has triggered and copied, or an empty string.
@@ -208,11 +305,10 @@ class Backups:
         The tag alone isn't enough. The copy for an earlier clone has the same tag, and would restore the users and keys
         that have been deleted since.
         """
-        old = self._read_old_backups()
-        if old is None:
+        new = {backup.id for backup in self._list_new_backups()}
+        if not new or self.find_extra_hsm():
             return ""
-        new = {backup.id for backup in self._list_source() if f"{backup.id}," not in old}
-        return next((copy.source_backup for copy in self._list(self._region)
+        return next((copy.source_backup for copy in usable(self._list(self._region))
                      if copy.source_backup in new and (TAG, self._progress.marker) in copy.tags), "")
 
     def check_given_backup(self) -> None:
@@ -231,15 +327,18 @@ class Backups:
         if self._region == self._source.region:
             return original or self._create_backup()
         original = original or self._find_copied_backup() or self._create_backup()
-        if not self._find_copy(original):
+        copies = self._list_copies(original)
+        failed = [copy for copy in copies if copy not in usable(copies)]
+        if not usable(copies):
             try:
                 self._aws.change(self._source.region, "cloudhsmv2", "copy-backup-to-region", "--backup-id", original,
                                  "--destination-region", self._region,
-                                 "--tag-list", f"Key={TAG},Value={self._progress.marker}")
+                                 "--tag-list", f"Key={TAG},Value={self._progress.marker}",
+                                 only_if=self.is_usable(self._source.region, original))
             except Failure as failure:
                 raise Fatal(f"Can't copy {original} to {self._region}. {failure}") from None
         return self._await_backup(f"Waiting for the backup to become ready in {self._region}", 120, "NEW-COPY",
-                                  lambda: self._find_copy(original))
+                                  lambda: [copy for copy in self._list_copies(original) if copy not in failed])
 
     def finish(self) -> None:
         """Forgets the backup after the cluster is created, so that re-creating the cluster triggers a new backup."""

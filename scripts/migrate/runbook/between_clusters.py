@@ -16,11 +16,11 @@ from .labels import check_labels
 from .new_cluster import NewCluster, Quotas, record_cluster_id
 from .password_commands import PasswordCommands
 from .preflight import check_read_permission
+from .protection import compare_mtls, report_lower_quorum_values, report_missing_mfa
 from .report import STDERR, Level
 from .results import MIGRATED, Row
 from .route import Setup
 from .signatures import SignatureTest
-from .state import SavedKeys
 from .transfer import Transfer
 from .transport import Transport
 from .users import Users
@@ -38,24 +38,21 @@ class ClusterRoute(CopyingRoute):
         self.plans_new_cluster = self.plan.kind.startswith("new-")
         self.creates_cluster = self.plans_new_cluster and not self.options.destination_cluster_id
         self.destination.id = self.options.destination_cluster_id or self.destination.id
-        self.new_cluster = NewCluster(self.destination, self.source, self.plan, self.options, self.progress.marker,
-                                      self.aws, self.waiter, self.report)
+        self.new_cluster = NewCluster(self.destination, self.source, self.plan, self.options, self.progress,
+                                      self.ledger, self.aws, self.waiter, self.report)
         self.quotas = Quotas(self.aws, self.host, self.options.mode, self.report)
         self.client_setup = ClientSetup(self.source, self.destination, self.directory, self.options, self.host,
                                         self.programs, self.gate, self.report)
         password_commands = PasswordCommands(self.programs.cli, self.client, self.host, self.gate, self.report)
         self.users = self.users_class(self.source, self.destination, self.plan, self.client, password_commands,
-                                      self.approvals, self.signer, self.progress, self.waiter, self.report,
-                                      self.host.scratch, self.options.dry_run)
+                                      self.approvals, self.signer, self.progress, self.ledger, self.waiter,
+                                      self.report, self.host.scratch, self.options.dry_run)
         self.destination_check = DestinationCheck(self.source, self.destination, self.plan, self.users, self.temporary,
                                                   self.results, self.client, self.report, self.keeps_references)
         self.signature_test = SignatureTest(self.host, self.progress.marker, self.report)
 
     def clusters(self) -> list[Cluster]:
         return [self.source, self.destination]
-
-    def saved_keys(self) -> SavedKeys:
-        return SavedKeys(self.progress, self.destination.id)
 
     # The preflight
 
@@ -144,6 +141,16 @@ class ClusterRoute(CopyingRoute):
                         "the list above.")
         self.destination.find_admin()
         self.users.provide()
+        if self.options.dry_run:  # Otherwise, this is part of the final check.
+            self._compare_protection()
+
+    def _compare_protection(self) -> None:
+        report_missing_mfa(self.source, self.destination, self.plan, self.report)
+        try:
+            report_lower_quorum_values(self.source, self.destination, self.report, must_match=self.keeps_references)
+            compare_mtls(self.source, self.destination, self.report, is_clone=self.keeps_references)
+        except Failure as failure:
+            self.report.fail(f"Can't compare the quorum values and mutual TLS settings of the clusters. {failure}")
 
     def transfer_keys(self) -> None:
         """Migrates the keys that are wrapped and unwrapped, or exported and imported as PEM files."""
@@ -155,7 +162,8 @@ class ClusterRoute(CopyingRoute):
             transport = Transport(self.source, self.destination, owner, self.temporary, self.wrapper, self.host.scratch,
                                   self.options.rsa_bits)
             Transfer(rows, owner, self.destination, self.source_check, transport, self.wrapper, self.temporary,
-                     self.signature_test, saved, self.results, self.waiter, self.options.dry_run).migrate()
+                     self.signature_test, saved, self.ledger, self.results, self.waiter,
+                     self.options.dry_run).migrate()
 
         self.for_each_owner(TRANSFER_METHODS, transfer_keys_of)
         if has_trusted_keys:
@@ -176,7 +184,10 @@ class ClusterRoute(CopyingRoute):
         super().final_check()
 
     def check_final_state(self) -> None:
+        if describe_cluster(self.destination, self.report) and self.destination.description.state != "ACTIVE":
+            check_is_ready(self.destination, self.report)
         self.destination_check.check_final_state(self.options.allow_new_keys)
+        self._compare_protection()
         super().check_final_state()
         if self.inventory:
             check_labels(self.plan, self.inventory.keys_file(self.source), self.inventory.keys_file(self.destination),

@@ -10,11 +10,11 @@ import re
 import time
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Callable, Sequence
+from typing import Sequence
 
 from .answers import read_response
-from .errors import Failure, NoResponse, Silence, Throttled
-from .gate import READ_ONLY_CLI, Gate, require_read_only
+from .errors import Failure, NoResponse, NotSent, Silence, Throttled
+from .gate import READ_ONLY_CLI, Gate, Precondition, require_read_only
 from .guards import Programs
 from .host import Host, Outcome, sleep
 from .session import Session, is_plain, is_quotable
@@ -107,19 +107,20 @@ class Client:
     def read(self, selector: Sequence[str], logins: Sequence[Login], words: Sequence[str]) -> Json:
         require_read_only(READ_ONLY_CLI, words)
         try:
-            return self._waiter.retry(lambda: self._prepare(selector, logins, words)())
+            return self._waiter.retry(lambda: self._send(selector, logins, words))
         except Failure as failure:
             self._check_logins_after(failure, logins, words)
             raise
 
-    def change(self, selector: Sequence[str], logins: Sequence[Login], words: Sequence[str],
+    def change(self, selector: Sequence[str], logins: Sequence[Login], words: Sequence[str], only_if: Precondition,
                retry: bool = True) -> Json | None:
         """Runs a command through the gate. If retry is true, repeats the command while the HSM is busy."""
         def attempt() -> Json | None:
-            # The login comes first, so that the gate is open only for the command itself. A dry run sends nothing.
-            send = (lambda: Json(None, "")) if self._gate.dry_run else self._prepare(selector, logins, words)
+            if not self._gate.dry_run and self._uses_session(logins, words):
+                self._session(selector, logins)  # A login can take long, so it precedes the precondition.
             return self._gate.change(["cloudhsm-cli", *arguments(selector, logins, words)],
-                                     logins[-1].username if logins else "nobody", send)
+                                     logins[-1].username if logins else "nobody", only_if,
+                                     lambda: self._send(selector, logins, words))
 
         try:
             try:
@@ -133,16 +134,14 @@ class Client:
             self._check_logins_after(failure, logins, words)
             raise
 
-    def _prepare(self, selector: Sequence[str], logins: Sequence[Login], words: Sequence[str]) -> Callable[[], Json]:
-        """Logs in if the command will use a session, and returns a function that sends the command."""
-        if not self._uses_session(logins, words):
-            return lambda: self._run_process(selector, logins, words)
-        session = self._session(selector, logins)
-        return lambda: session.ask(words)
+    def _send(self, selector: Sequence[str], logins: Sequence[Login], words: Sequence[str]) -> Json:
+        if self._uses_session(logins, words):
+            return self._session(selector, logins).ask(words)
+        return self._run_process(selector, logins, words)
 
     def _check_logins_after(self, failure: Failure, logins: Sequence[Login], words: Sequence[str]) -> None:
         """A separate process doesn't show whether its login or its command failed, so this tests each login alone."""
-        if isinstance(failure, (Throttled, LoginFailed)) or self._uses_session(logins, words):
+        if isinstance(failure, (Throttled, LoginFailed, NotSent)) or self._uses_session(logins, words):
             return
         try:
             for login in logins:
@@ -193,7 +192,7 @@ class Client:
         """Tests a login, and raises LoginFailed if it doesn't work."""
         self.remarks = ""
         if login.mfa_key or self._can_log_in_to_session(login):
-            self._session(login.selector, [login])
+            self._session(login.selector, [login], may_reuse=False)
             return
         try:
             self._waiter.retry(lambda: self._run_process(login.selector, [login], ["key", "list", "--max-items", "1"]))
@@ -204,12 +203,12 @@ class Client:
         dialog = self._host.start_dialog([self._cli, "interactive", *selector])
         return Session(dialog, self.capabilities.supports_quotes)
 
-    def _session(self, selector: Sequence[str], logins: Sequence[Login]) -> Session:
+    def _session(self, selector: Sequence[str], logins: Sequence[Login], may_reuse: bool = True) -> Session:
         """Returns a logged-in session. Each cluster has at most one for an admin and one for a crypto user."""
         slot = tuple(f"{login.side} {login.role}" for login in logins)
         if slot in self._sessions:
             current_logins, session = self._sessions[slot]
-            if session.is_open and current_logins == logins:
+            if may_reuse and session.is_open and current_logins == logins:
                 return session
             session.close()
         if not self.capabilities.has_sessions:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import itertools
+
 from .accounts import Account, LoginTools
 from .aws import Aws
 from .connection import ADMIN, CRYPTO_USER, Connection, User
@@ -9,6 +11,8 @@ from .credentials import Passwords
 from .errors import PermanentFailure
 from .keys import Key
 from .plan import PlannedCluster
+
+MAX_POLLS_WITHOUT_HSM = 5
 
 
 class Cluster(Connection):
@@ -46,6 +50,20 @@ class Cluster(Connection):
     def find_key(self, reference: str) -> Key | None:
         """Searches the most recent key list of each user."""
         return next((account.keys[reference] for account in self._accounts.values() if reference in account.keys), None)
+
+    def await_hsm(self, hsm_id: str) -> None:
+        """Waits until a new HSM is active. A list can lag behind, so an HSM counts as lost only after several polls."""
+        misses = itertools.count(1)
+
+        def is_active() -> bool:
+            is_idle = self.is_idle()
+            state = next((hsm.state for hsm in self.description.hsms if hsm.id == hsm_id), "")
+            if state == "DEGRADED" or not state and next(misses) >= MAX_POLLS_WITHOUT_HSM:
+                raise PermanentFailure(f"The new HSM {hsm_id} in {self.id} has failed or was deleted. Check the "
+                                       "cluster's HSMs, and run the same command again.")
+            return is_idle and state == "ACTIVE"
+
+        self._tools.waiter.for_aws(f"Waiting for {hsm_id} to become active", 60, is_active)
 
     def assume_user(self, name: str, role: str) -> None:
         """Lets a dry run continue as if it had created the user."""

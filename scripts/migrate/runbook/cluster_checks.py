@@ -15,7 +15,7 @@ from .report import Level, Report
 
 FOREIGN_TEMPORARY_KEYS = ("These temporary keys belong to another migration. If they are marked as trusted, they can "
                           "be used to export keys that have wrap-with-trusted=true. If that migration is no longer "
-                          "running, delete these temporary keys.")
+                          "running, delete these temporary keys, or have the runbook delete them with --adopt.")
 
 
 def describe_cluster(cluster: Cluster, report: Report) -> bool:
@@ -101,6 +101,6 @@ def check_admins(cluster: Cluster, report: Report, is_required: bool,
 
 
 def report_foreign_temporary_key(key: Key, side: str, report: Report) -> None:
-    subject = f"key {key.reference} of user {key.owner} on the {side}"
+    subject = f"key {key.reference} of user {key.owner} on the {side} (--adopt {key.reference})"
     report.finding(Level.WARNING, FOREIGN_TEMPORARY_KEYS, subject)
     report.fail(FOREIGN_TEMPORARY_KEYS, subject)

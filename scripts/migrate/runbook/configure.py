@@ -81,7 +81,8 @@ class ClientSetup:
         if not cluster.description.certificate or not (self.ca_cert or os.access(self._config, os.R_OK)):
             return
         ca = self.ca_cert or self._config.with_name("customerCA.crt")
-        level = Level.WARNING if self.ca_cert else Level.STOP
+        # The client may accept the certificate in the source's configuration even if openssl doesn't.
+        level = Level.WARNING if self.ca_cert and not self._options.ca_cert else Level.STOP
         advice = f"Specify the {cluster.side} cluster's CA certificate with --ca-cert."
         if not os.access(ca, os.R_OK):
             self._report.finding(level, f"Can't read {ca}. {advice}")

@@ -76,9 +76,6 @@ class Connection:
         """Describes the cluster, and returns true if AWS is not changing it or any of its HSMs."""
         return not self.describe().operations_in_progress
 
-    def is_idle_with_hsm(self, hsm_id: str) -> bool:
-        return self.is_idle() and any((hsm.id, hsm.state) == (hsm_id, "ACTIVE") for hsm in self.description.hsms)
-
     @property
     def supports_mtls(self) -> bool:
         return self.description.hsm_type != "hsm1.medium"

@@ -2,17 +2,24 @@
 
 from __future__ import annotations
 
+import csv
+import io
+
 from .approvals import Approvals
 from .client import Client
 from .cluster import Cluster
+from .cluster_checks import report_foreign_temporary_key
 from .connection import KMS_USER
 from .errors import Failure
+from .files import read_possibly_truncated
 from .keys import Key
+from .ledger import CLUSTER, key_item
 from .plan import REPLAN, Plan, PlannedKey
 from .report import Level, Report
-from .results import PENDING, Results
+from .results import LEFT, MIGRATED, PENDING, Results
 from .route import BaseRoute, Setup
 from .source_checks import SourceCheck
+from .state import SavedKeys
 from .temporary import TemporaryKeys
 from .text import printable, quoted
 from .wrapping import Wrapper
@@ -57,7 +64,8 @@ def required_client_version(key: Key) -> tuple[int, int]:
 class CopyingRoute(BaseRoute):
     def __init__(self, setup: Setup) -> None:
         super().__init__(setup)
-        self.temporary = TemporaryKeys(self.progress, self.waiter, self.report, self.options.dry_run)
+        self.temporary = TemporaryKeys(self.progress, self.ledger, self.options.adopted, self.waiter, self.report,
+                                       self.options.dry_run)
         self.approvals = Approvals(self.directory, self.host.scratch, self.options, self.client, self.signer,
                                    self.report)
         self.wrapper = Wrapper(self.approvals, self.temporary)
@@ -67,6 +75,9 @@ class CopyingRoute(BaseRoute):
     def pending_keys(self, *methods: str) -> list[Key]:
         """Returns the plan's description of the keys that still have to be migrated with these methods."""
         return [self.plan.keys[row.reference].key for row in self.results.having(PENDING) if row.method in methods]
+
+    def saved_keys(self) -> SavedKeys:
+        return SavedKeys(self.progress, self.destination_id())
 
     # The preflight
 
@@ -118,10 +129,32 @@ class CopyingRoute(BaseRoute):
     def _undecided_users(self) -> list[str]:
         return [name for name, user in self.plan.users.items() if user.method == "undecided"]
 
-    # Temporary keys
+    # The migration
+
+    def begin(self) -> None:
+        if self.progress.is_being_upgraded:
+            self._record_finished_items_of_earlier_release()
+        super().begin()
+
+    def _record_finished_items_of_earlier_release(self) -> None:
+        """Those releases have no record of finished items, so this infers them from the last results file."""
+        rows = [row for row in csv.reader(io.StringIO(read_possibly_truncated(self.results.path))) if len(row) == 8][1:]
+        migrated = {(row[0], row[1]): row[6] for row in rows if row[5] == MIGRATED}
+        for reference, saved in self.saved_keys().by_reference.items():
+            # A key in a cluster is verified before it gets its final attributes.
+            if saved.proof and (self.plan.kind == "kms" or (reference, saved.new_reference) in migrated):
+                self.ledger.finish(key_item(reference), saved.new_reference, saved.proof)
+        for (reference, new_reference), proof in migrated.items():
+            if self.keeps_references and reference == new_reference:
+                self.ledger.finish(key_item(reference), new_reference, proof)
+        if migrated and all(row[5] in (MIGRATED, LEFT) for row in rows):
+            self.ledger.finish(CLUSTER)
+            for name in self.plan.users:
+                if self.progress.exists(f"user-{name}"):
+                    self.ledger.finish(f"user:{name}")
 
     def remove_temporary_keys(self) -> None:
-        self.temporary.remove_all(self.clusters())
+        self.temporary.remove_all(self.clusters(), may_wait=True)
 
     def finish_owner(self) -> None:
         self.remove_temporary_keys()
@@ -133,7 +166,7 @@ class CopyingRoute(BaseRoute):
             else:
                 self.report.note("The runbook hasn't changed your keys or users on the source, so applications can "
                                  "keep using them. Don't cut over to the destination yet.")
-                self.remove_temporary_keys()
+                self.temporary.remove_all(self.clusters(), may_wait=False)
         finally:
             self.temporary.report_leftovers(self.client.config_path)
             self.approvals.remove_files()
@@ -141,7 +174,11 @@ class CopyingRoute(BaseRoute):
     # The final check
 
     def check_final_state(self) -> None:
-        """Reports the keys and users that the plan neither migrates nor excludes."""
+        """Reports the keys and users that the plan neither migrates nor excludes, and others' temporary keys."""
+        for cluster in self.clusters():
+            for listed in (self.final_keys(cluster) or {}).values():
+                if self.plan.looks_temporary(listed) and not self.temporary.is_own(listed):
+                    report_foreign_temporary_key(listed, cluster.side, self.report)
         for planned in self._undecided_keys():
             drift = self.source_check.drift.get(planned.key.reference)
             if not (drift and drift.is_deleted):

@@ -12,6 +12,7 @@ from .options import Options
 from .report import Report
 
 Passwords = Dict[Tuple[str, str], str]  # By lowercase username and role.
+MAX_BYTES = 1 << 20
 LINE = re.compile(r"(crypto-user|admin)[ \t]+([A-Za-z0-9_.-]+):([^\r]+)")
 LIKELY_MISTAKE = re.compile(r"""[ \t].*|.*[ \t]|.*[ \t]#.*|".*"|'.*'""")
 
@@ -19,9 +20,12 @@ LIKELY_MISTAKE = re.compile(r"""[ \t].*|.*[ \t]|.*[ \t]#.*|".*"|'.*'""")
 def read_file(path: Path, report: Report) -> Passwords:
     """Accepts byte order marks, CR LF line endings, and UTF-16, which Windows tools produce."""
     try:
-        data = path.read_bytes()
+        with path.open("rb") as file:
+            data = file.read(MAX_BYTES + 1)
     except OSError as error:
         raise Fatal(f"Can't read the credentials file {path}: {error.strerror}.") from None
+    if len(data) > MAX_BYTES:
+        raise Fatal(f"The credentials file {path} is larger than 1 MiB. Check that you specified the right file.")
     is_utf16 = data.startswith((b"\xff\xfe", b"\xfe\xff"))
     text = data.decode("utf-16", "replace") if is_utf16 else data.decode("utf-8", "surrogateescape")
     passwords: Passwords = {}

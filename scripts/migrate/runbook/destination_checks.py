@@ -63,7 +63,7 @@ class DestinationCheck:
                 if not self.source.user(account.name).role:
                     self._note_if_restored(f"user {account.name}")
         existing_copies = sum(self._check_owner(account, saved) for account in self.destination.accounts(CRYPTO_USER))
-        requires_admin = any(map(self.users.is_missing, self.plan.users)) or any(
+        requires_admin = any(map(self.users.needs_creation, self.plan.users)) or any(
             copy_requires_admin(self.plan.keys[row.reference].key) for row in self.results.having(PENDING)
             if row.method in ("wrap", "trusted-wrap", "pem"))
         check_admins(self.destination, self.report, requires_admin, will_create=self.users.is_missing)
@@ -126,9 +126,11 @@ class DestinationCheck:
                                 f"store {capacity} keys, and it already contains {present} keys. Delete unused keys.")
 
     def check_users_can_be_added(self, except_user: str = "") -> None:
+        if not self.source.users:
+            return  # The source is unreachable, which is already a finding.
         for name, user in self.plan.users.items():
             try:
-                if name != except_user and self.users.is_missing(name):
+                if name != except_user and self.users.needs_creation(name):
                     self.users.check_can_add(user)
             except Failure as failure:
                 self.report.finding(Level.WARNING, "These users can't be added to the destination. As a result, the "
@@ -143,6 +145,7 @@ class DestinationCheck:
         except Failure as failure:
             self.report.finding(Level.STOP, f"cloudhsm-cli can't reach the destination. {failure} Run the same command "
                                 "again.")
+            return
         check_agreement(self.destination, self.client, self.report)
         self._check_planned_users()
         if not allow_new_keys:
@@ -171,6 +174,9 @@ class DestinationCheck:
                 continue
             elif self._has_user(name, planned.role):
                 self._compare_user(name, is_copied=planned.method in copied_methods)
+            elif self.users.ledger.finished(f"{CREATE}:{name}"):
+                self.report.fail(USERS_DIFFER, f"User {name} was migrated, but is now missing from one or more HSMs.")
+                self.users.ledger.report_difference(f"{CREATE}:{name}")
             else:
                 self.report.fail(USERS_DIFFER, f"User {name} is missing from one or more HSMs. "
                                  f"{self.users.problems.get((CREATE, name), REPLAN)}")
@@ -204,8 +210,8 @@ class DestinationCheck:
     def _check_copy(self, row: Row, planned: Key, copy: Key | None) -> None:
         """Checks a migrated key again, because someone may have changed it while the other keys were being migrated."""
         if not copy:
-            self.results.fail(row, f"The migrated key {row.new_reference} no longer exists on the destination. Run the "
-                              "same command again.")
+            self.results.fail_finished(row, f"The migrated key {row.new_reference} no longer exists on the "
+                                       "destination.")
         elif differences_from_plan(planned, copy):
             self.results.fail(row, f"The migrated key {row.new_reference} has changed on the destination "
                               f"({listing(differences_from_plan(planned, copy))}). Correct that key's attributes, and "

@@ -16,6 +16,10 @@ class Throttled(Failure):
     """A busy HSM rejected the command."""
 
 
+class NotSent(Failure):
+    """The gate didn't send a command, so the command had no effect."""
+
+
 class NoResponse(Failure):
     """The program printed no usable response, so the command may or may not have taken effect."""
 

@@ -80,7 +80,7 @@ class FinalInventory:
             outcome = self._host.run(command, stdin=credentials, variables=variables,
                                      seconds=COLLECT_SECONDS_PER_USER * (len(accounts) + 1))
         except Failure as failure:
-            self._report_gap(cluster, f"The 'collect' script didn't finish. {failure}")
+            self.report_gap(cluster, f"The 'collect' script didn't finish. {failure}")
             return
         if outcome.status != 0:
             self._report_gaps(cluster, outcome.stderr.strip().rpartition("\n")[2], needs_key_store_keys)
@@ -89,7 +89,7 @@ class FinalInventory:
         return self.directory / cluster.side / ("cluster" if cluster.is_default else cluster.id) / "keys.json"
 
     def keys(self, cluster: Cluster) -> dict[str, Key] | None:
-        """Returns the saved keys by reference, or None if collect didn't save them. That is already reported."""
+        """Returns the saved keys by reference, or None if collect didn't save them."""
         if cluster.side not in self._keys:
             try:
                 entries = Json.load(self.keys_file(cluster))["data"]["matched_keys"].array()
@@ -103,7 +103,7 @@ class FinalInventory:
         unlisted = [account.name for account in cluster.accounts(CRYPTO_USER) if not account.can_log_in]
         return bool(unlisted) and all(name == KMS_USER or self._is_excused(name) for name in unlisted)
 
-    def _report_gap(self, cluster: Cluster, reason: str) -> None:
+    def report_gap(self, cluster: Cluster, reason: str) -> None:
         self._is_complete = False
         self._report.fail(f"The final inventory of the {cluster.side} is incomplete, so the migration can't be "
                           "verified. Fix these problems, and run the same command again.", printable(reason))
@@ -117,12 +117,12 @@ class FinalInventory:
             if username == KMS_USER:
                 # While a key store is connected, only an admin can list its keys.
                 if needs_key_store_keys and not cluster.find_admin():
-                    self._report_gap(cluster, f"The runbook couldn't list the keys that {KMS_USER} owns, because no "
-                                     "admin could log in.")
+                    self.report_gap(cluster, f"The runbook couldn't list the keys that {KMS_USER} owns, because no "
+                                    "admin could log in.")
             elif not username and reason.startswith(OWNERLESS_KEYS) and self._are_owners_excused(cluster):
                 continue  # The check of the source has compared each of those keys with the plan.
             elif not username or not self._is_excused(username):
-                self._report_gap(cluster, reason)
+                self.report_gap(cluster, reason)
 
     def record_rejected_logins(self, clusters: Sequence[Cluster]) -> None:
         """Adds each failed login to the inventory, which otherwise wouldn't show that a password doesn't work."""

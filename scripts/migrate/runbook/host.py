@@ -42,9 +42,13 @@ class Outcome:
     stderr: str
 
     def error_message(self) -> str:
-        """Quotes the first line of standard error that mentions an error, or else its last line."""
+        """Quotes the first line of standard error that mentions an error, or else its last line.
+
+        The cause of a Python traceback, which aws prints if it crashes, is always in the last line.
+        """
         lines = [line for line in self.stderr.split("\n") if line.strip() and not CLIENT_LOG_LINE.match(line)]
-        lines = [line for line in lines if "error" in line.lower()][:1] or lines
+        if "Traceback (most recent call last)" not in self.stderr:
+            lines = [line for line in lines if "error" in line.lower()][:1] or lines
         if not lines:
             return f"{self.program} exited with status {self.status} and printed no error message."
         return f"{self.program} reported: {sentence(lines[-1])}"

@@ -11,8 +11,8 @@ The steps are:
 
 1. Compare the cluster with the plan. No copy of the cluster remains afterward, so every finding stops the run unless an
    option overrides it (judge_preflight, and in_place_checks.py). So does an earlier rollback.
-2. Check the cluster's state again, request the change, and wait for AWS. Stopping the runbook doesn't stop AWS. The
-   next run resumes the wait, and doesn't repeat the request.
+2. Repeat that comparison, request the change, and wait for AWS. Stopping the runbook doesn't stop AWS. The next run
+   resumes the wait. Once a run has seen the change begin, no run repeats the request without --allow-rolled-back.
 3. Log in as each user again, and compare each key with the plan and with its state before the change.
 """
 
@@ -24,11 +24,13 @@ from typing import Collection, Sequence
 
 from .accounts import Account
 from .aws import COMMON_REJECTIONS, AwsError, read_description
-from .cluster_checks import check_is_ready
+from .cluster_checks import check_agreement, check_is_ready
 from .connection import KMS_USER
-from .errors import Failure, Fatal
+from .errors import Failure, Fatal, NotSent
+from .gate import Precondition
 from .in_place_checks import InPlaceSourceCheck, override_for
 from .keys import Key
+from .ledger import CLUSTER
 from .options import IN_PLACE_OVERRIDES
 from .replicas import await_synchronization, replica_differences
 from .report import Level
@@ -88,6 +90,7 @@ class Route(BaseRoute):
                         f"from {OLD_TYPE} to {NEW_TYPE}. Run 'localhsm plan --runbook' again.")
 
     def check_source_cluster(self) -> None:
+        self._notice_start()
         if self.source_check.is_changing_type:
             self.report.say(f"AWS is already changing the HSM type of {self.source.id}. The cluster's state is "
                             f"{self.source.description.state}.")
@@ -155,13 +158,11 @@ class Route(BaseRoute):
     # Step 2: the change
 
     def migrate(self) -> None:
-        self._keys_before = {account.name: account.keys for account in self.source.accounts() if account.can_log_in}
-        if self._was_already_migrated:
-            self.progress.save(CHANGE_RECORD, ACCEPTED)
-        else:
-            self._require_unchanged_cluster()
+        if not self._was_already_migrated:
             self._request_change()
             self._await_change()
+        # No keys have been listed since the request.
+        self._keys_before = {account.name: account.keys for account in self.source.accounts() if account.can_log_in}
         if not self.options.dry_run:
             self._log_in_again()
             self.for_each_owner(self.key_methods, self._verify_keys)
@@ -172,16 +173,26 @@ class Route(BaseRoute):
     def _describe_with_retries(self) -> None:
         self.waiter.retry(self.source.describe, lambda _: True)
 
-    def _require_unchanged_cluster(self) -> None:
-        """The preflight can take a long time, during which someone else may have changed the cluster."""
+    def _passes_preflight_again(self) -> bool:
+        """The preflight and the prompt can take a long time. Raises Fatal if the cluster has changed meanwhile."""
         checked_hsms = self._hsm_ids()
-        try:
-            self._describe_with_retries()
-        except Failure as failure:
-            raise Fatal(f"Can't check the cluster's state, so the migration was not started. {failure}") from None
+        self._describe_with_retries()
+        self._notice_start()
         if not self.source.description.is_ready or self.source_check.is_migrated or self._hsm_ids() != checked_hsms:
             raise Fatal("The cluster or its HSMs changed during the preflight checks, so this run didn't start the "
                         f"migration. {self._describe_state()} Find out who else is working on the cluster.")
+        for account in self.source.accounts():
+            account.repeat_login()
+        self.source_check.check()
+        self.source.list_users()  # Listing the keys takes long, so the users are compared once more.
+        check_agreement(self.source, self.client, self.report)
+        self.judge_preflight()
+        return True
+
+    def _save_request(self) -> None:
+        self.progress.save(HSMS_RECORD, self._hsm_ids())
+        self.progress.save(CHANGE_RECORD, REQUESTED)
+        self._is_request_unconfirmed = True
 
     def _request_change(self) -> None:
         self.report.say(f"You can start a rollback within {ROLLBACK_HOURS} hours after the migration starts. Based on "
@@ -189,17 +200,19 @@ class Route(BaseRoute):
                         "roll back, run:\n"
                         f"    {self._rollback_command()}")
         has_earlier_request = self.progress.read(CHANGE_RECORD) == REQUESTED
-        self.progress.save(HSMS_RECORD, self._hsm_ids())
-        self.progress.save(CHANGE_RECORD, REQUESTED)
-        self._is_request_unconfirmed = not self.options.dry_run
+        only_if = Precondition(CLUSTER, "The cluster matches the plan, and its HSMs agree with each other.",
+                               self._passes_preflight_again, self._save_request)
         try:
             response = self.aws.change(self.source.region, "cloudhsmv2", "modify-cluster", "--cluster-id",
-                                       self.source.id, "--hsm-type", NEW_TYPE)
+                                       self.source.id, "--hsm-type", NEW_TYPE, only_if=only_if)
             if response is None:
                 return  # This is a dry run.
             self.source.description = read_description(response["Cluster"])
+        except NotSent as failure:
+            raise Fatal(str(failure)) from None
         except Failure as failure:
             self._handle_failed_request(failure, has_earlier_request)
+        self.ledger.finish(CLUSTER)
         self.progress.save(CHANGE_RECORD, ACCEPTED)
         self.waiter.pause(START_SECONDS)
         with contextlib.suppress(Failure):  # The wait that follows reports the error, and tries again.
@@ -238,6 +251,7 @@ class Route(BaseRoute):
     def _notice_start(self) -> None:
         if self.source_check.is_changing_type or self.source_check.is_migrated:
             self._is_request_unconfirmed = False
+            self.ledger.finish(CLUSTER)  # From now on, the old HSM type means that the change was rolled back.
 
     def _has_aws_finished(self) -> bool:
         is_idle = self.source.is_idle()
@@ -301,15 +315,17 @@ class Route(BaseRoute):
         # A migration and its rollback both replace HSMs.
         if self.progress.exists(CHANGE_RECORD) and self.progress.read(HSMS_RECORD) not in (None, self._hsm_ids()):
             return True
-        # In a rehearsal, the record alone isn't evidence, because it outlives 'localhsm snapshot load'.
-        if self.progress.read(CHANGE_RECORD) == ACCEPTED and self.options.mode == "real":
+        # Earlier releases have only the second record, which in a rehearsal outlives 'localhsm snapshot load'.
+        if self.ledger.finished(CLUSTER) or (self.progress.read(CHANGE_RECORD) == ACCEPTED
+                                             and self.options.mode == "real"):
             return True
-        # Backups also reveal a migration that was started from another directory. check_permissions reports a failure.
-        with contextlib.suppress(Failure):
+        try:  # Backups also reveal a migration that was started from another directory.
             backups = self.aws.read(self.source.region, "cloudhsmv2", "describe-backups", "--filters",
                                     f"clusterIds={self.source.id}")["Backups"].array()
             return any(backup["HsmType"].scalar() == NEW_TYPE for backup in backups)
-        return False
+        except Failure as failure:
+            self.report.finding(Level.NOT_CHECKED, f"Can't list the backups to look for an earlier rollback. {failure}")
+            return False
 
     def _check_for_rollback(self) -> None:
         if self.source_check.is_changing_type or not self._was_rolled_back():
@@ -317,6 +333,7 @@ class Route(BaseRoute):
         text = "An earlier attempt to migrate this cluster appears to have been rolled back."
         if "--allow-rolled-back" in self.options.overrides:
             self.report.override("--allow-rolled-back", text)
+            self.ledger.repairs.add(CLUSTER)
         else:
             self.report.finding(Level.STOP, f"{text} {self._describe_state()} A new migration can take several minutes "
                                 "to appear in the cluster's state. If you just requested one, wait, and then run the "
@@ -352,9 +369,8 @@ class Route(BaseRoute):
             raise Fatal("AWS has migrated the cluster, but cloudhsm-cli can't reach it, so no keys have been verified "
                         f"yet. {failure} Check the client configuration and the network.") from None
         for account in self.source.accounts():
-            if account.can_log_in and not self._was_already_migrated:
-                account.forget_login()
-                account.attempt_login()  # A failure is reported with the user's keys, and by the final check.
+            if not self._was_already_migrated:
+                account.repeat_login()  # A failure is reported with the user's keys, and by the final check.
 
     def _verify_keys(self, owner: str, rows: Sequence[Row]) -> None:
         account = self.source.account(owner)

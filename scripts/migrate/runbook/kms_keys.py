@@ -1,18 +1,20 @@
 """Finds the KMS keys that earlier runs created, so that no key is imported twice. Nothing here changes AWS KMS.
 
-A KMS key is recognized by the saved progress, by its description, or by its tags, in that order. Either of the last two
-is enough for a run in a new directory. They only identify a candidate: to_kms.py still verifies its key material.
+This directory owns a KMS key if it saved the key's ARN, or if the key's tag has the random token that was saved before
+create-key. A description or the other tags only identify a candidate, because anyone who can create keys can set them.
 """
 
 from __future__ import annotations
 
 import re
+import secrets
 import urllib.parse
 from dataclasses import dataclass
 
 from .aws import Aws, AwsError
 from .errors import Failure, Fatal
-from .keys import Key
+from .keys import TAG, Key
+from .ledger import Ledger
 from .plan import Plan
 from .report import Report
 from .state import Progress, SavedKeys
@@ -33,6 +35,7 @@ class KmsKey:
     spec: str
     usage: str
     description: str = ""
+    valid_to: str = ""  # When the key material expires, as aws prints it. Empty if it doesn't expire.
     has_imported_material: bool = True  # False if KMS generated the material, so that no run can have created the key.
 
     @property
@@ -45,6 +48,7 @@ def read_kms_key(response: Json) -> KmsKey:
     return KmsKey(arn=printable(metadata["Arn"].text()), state=printable(metadata["KeyState"].text()),
                   spec=printable(metadata["KeySpec"].text_or("")), usage=printable(metadata["KeyUsage"].text_or("")),
                   description=metadata["Description"].text_or(""),
+                  valid_to=str(metadata["ValidTo"].scalar() or ""),
                   has_imported_material=metadata["Origin"].text_or("EXTERNAL") == "EXTERNAL")
 
 
@@ -57,29 +61,37 @@ def is_throttled(failure: Failure) -> bool:
 
 
 class KmsKeys:
-    def __init__(self, plan: Plan, aws: Aws, progress: Progress, waiter: Waiter, report: Report) -> None:
+    def __init__(self, plan: Plan, aws: Aws, progress: Progress, ledger: Ledger, waiter: Waiter,
+                 report: Report) -> None:
         self.saved = SavedKeys(progress, "kms")
         self.by_reference: dict[str, KmsKey] = {}  # The KMS key to use for each source key, in its state when found.
         self._original_of: dict[str, str] = {}  # The source key's reference for each recognized KMS key ARN.
         self._plan = plan
         self._aws = aws
         self._progress = progress
+        self._ledger = ledger
         self._waiter = waiter
         self._report = report
 
     def identifying_options(self, key: Key) -> list[str]:
         """Returns the options for create-key that let later runs, and 'localhsm verify', recognize the new key."""
+        token = self._progress.read(f"kms-request-{key.reference}") or secrets.token_hex(16)
+        self._progress.save(f"kms-request-{key.reference}", token)
         cluster_id = self._plan.source.cluster_id
         label = urllib.parse.quote(key.label, safe=" ", errors="surrogateescape")
         return ["--description",
                 f"CloudHSM key {key.reference} of {cluster_id} ({self._progress.source_identity}): {label}",
                 "--tags", f"TagKey={CLUSTER_TAG},TagValue={cluster_id}",
-                f"TagKey={REFERENCE_TAG},TagValue={key.reference}"]
+                f"TagKey={REFERENCE_TAG},TagValue={key.reference}", f"TagKey={TAG},TagValue={token}"]
 
     def add(self, reference: str, kms_key: KmsKey) -> None:
-        """Records a key that this run has just created."""
+        """Records a key that this directory has created, and discards the token, which others can now copy."""
         self.by_reference[reference] = kms_key
         self.saved.save(reference, kms_key.arn)
+        self._progress.forget(f"kms-request-{reference}")
+
+    def describe(self, arn: str) -> KmsKey:
+        return read_kms_key(self._read("kms", "describe-key", "--key-id", arn))
 
     def original_of(self, kms_key: KmsKey) -> str:
         """Returns the reference of the source key that a KMS key was created for, or an empty string."""
@@ -106,8 +118,8 @@ class KmsKeys:
     def _examine(self, arn: str) -> None:
         saved_reference = self.saved.original_of.get(arn)
         try:
-            kms_key = read_kms_key(self._read("kms", "describe-key", "--key-id", arn))
-            reference = saved_reference or self._identify(kms_key)
+            kms_key = self.describe(arn)
+            reference, is_own = (saved_reference, True) if saved_reference else self._identify(kms_key)
         except Failure as failure:
             if has_code(failure, "AccessDeniedException", "AccessDenied") and not saved_reference:
                 # A key policy can hide other people's keys.
@@ -119,30 +131,37 @@ class KmsKeys:
             return
         if reference:
             self._original_of[kms_key.arn] = reference
+            if is_own:
+                self._ledger.claim(arn)
             self._use_if_suitable(reference, kms_key)
         else:
             self._progress.append(UNRELATED_KEYS, arn)  # Later runs can then skip this key.
 
-    def _identify(self, kms_key: KmsKey) -> str:
-        """Returns the reference of the source key that the description or the tags name, or an empty string."""
-        if not kms_key.has_imported_material:
-            return ""
+    def _identify(self, kms_key: KmsKey) -> tuple[str, bool]:
+        """Returns the reference that the description or the tags name, if any, and whether we own the KMS key."""
         match = DESCRIPTION.match(kms_key.description)
-        if match:
-            # Unlike the tags, an unedited description distinguishes a real cluster from its twins.
-            is_ours = (match["cluster"], match["identity"]) == (self._plan.source.cluster_id,
-                                                                self._progress.source_identity)
-            return match["reference"] if is_ours else ""
+        # Unlike the tags, an unedited description distinguishes a real cluster from its twins.
+        if not kms_key.has_imported_material or match and (match["cluster"], match["identity"]) != (
+                self._plan.source.cluster_id, self._progress.source_identity):
+            return "", False
         tags = {tag["TagKey"].text(): tag["TagValue"].text_or("")
                 for tag in self._read("kms", "list-resource-tags", "--key-id", kms_key.arn)["Tags"].array_or_empty()}
-        return tags.get(REFERENCE_TAG, "") if tags.get(CLUSTER_TAG) == self._plan.source.cluster_id else ""
+        tagged = tags.get(REFERENCE_TAG, "") if tags.get(CLUSTER_TAG) == self._plan.source.cluster_id else ""
+        reference = match["reference"] if match else tagged
+        if reference not in self._plan.keys:
+            return reference, False
+        if TAG not in tags:
+            return reference, match is not None and self._progress.has_earlier_release
+        return reference, tags[TAG] == self._progress.read(f"kms-request-{reference}")
 
     def _use_if_suitable(self, reference: str, kms_key: KmsKey) -> None:
         planned = self._plan.keys.get(reference)
         if not planned or planned.method != "kms" or kms_key.is_pending_deletion:
             return
         if (kms_key.spec, kms_key.usage) == (planned.kms_spec, planned.kms_usage):
-            self.by_reference.setdefault(reference, kms_key)
+            earlier = self.by_reference.setdefault(reference, kms_key)
+            if self._ledger.owns(kms_key.arn) and not self._ledger.owns(earlier.arn):
+                self.by_reference[reference] = kms_key
         else:
             self._report.note("An earlier migration imported these keys into AWS KMS with a different key spec or key "
                               "usage. The runbook didn't reuse or change those KMS keys.",

@@ -197,11 +197,11 @@ def describe_start(route: BaseRoute) -> str:
 def run_migration(route: BaseRoute) -> int:
     report, options = route.report, route.options
     ending, has_finished = Ending.FINISHED, False
-    route.progress.create_directory()
+    route.begin()
     route.results.write()
     try:
         try:
-            route.gate.open()
+            route.gate.open(route.ledger)
             route.source_check.is_preflight_over = True
             report.say(describe_start(route))
             route.migrate()
@@ -218,7 +218,6 @@ def run_migration(route: BaseRoute) -> int:
 def conclude(route: BaseRoute, ending: Ending, has_finished: bool) -> int:
     """Cleans up and prints the summary. Only SIGKILL or a crash of the host can skip this."""
     report, options = route.report, route.options
-    route.waiter.hsm_attempts = 2
     # An interrupted session may be in the middle of a response, so the cleanup needs new sessions.
     for step in route.client.close_sessions, lambda: route.clean_up(has_finished), route.results.write:
         try:

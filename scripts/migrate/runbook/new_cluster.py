@@ -1,22 +1,30 @@
-"""Creates the destination cluster and its HSMs. A tag with the migration's marker identifies it to later runs."""
+"""Creates the destination cluster and its HSMs.
+
+The cluster's tag has the value MARKER-TOKEN. The token shows that this directory created the cluster. The marker alone
+shows only that the cluster is for the same source, so it may belong to someone else.
+"""
 
 from __future__ import annotations
 
 import contextlib
 import json
 import re
+from pathlib import Path
 from typing import Sequence
 
-from .aws import Aws
+from .aws import Aws, Description
 from .cluster import Cluster
-from .errors import Failure, Fatal, UsageError
+from .errors import Failure, Fatal, NotSent, UsageError
 from .files import read_possibly_truncated, write_durably
+from .gate import Precondition
 from .host import Host
 from .keys import TAG
+from .ledger import CLUSTER, Ledger
 from .options import Options
 from .plan import Plan
 from .report import Level, Report
-from .text import listing
+from .state import Progress
+from .text import listing, plural
 from .values import Json
 from .waiting import Waiter
 
@@ -61,43 +69,66 @@ class Quotas:
                                  f"{advice}")
 
 
+def cluster_id_file(plan: Plan, options: Options) -> Path:
+    return plan.path.parent / f"destination-{options.mode}.txt"
+
+
 def record_cluster_id(cluster: Cluster, plan: Plan, options: Options) -> None:
     """Writes destination-MODE.txt for the operator's scripts, unless the file contains unrelated text."""
-    path = plan.path.parent / f"destination-{options.mode}.txt"
+    path = cluster_id_file(plan, options)
     contents = read_possibly_truncated(path).strip()
     if not options.dry_run and ("cluster-".startswith(contents) or re.fullmatch("cluster-[a-z0-9]+", contents)):
         write_durably(path, f"{cluster.id}\n")
 
 
 class NewCluster:
-    def __init__(self, cluster: Cluster, source: Cluster, plan: Plan, options: Options, marker: str, aws: Aws,
-                 waiter: Waiter, report: Report) -> None:
+    def __init__(self, cluster: Cluster, source: Cluster, plan: Plan, options: Options, progress: Progress,
+                 ledger: Ledger, aws: Aws, waiter: Waiter, report: Report) -> None:
         self.hsm_count = options.hsms or plan.destination.hsms
         self.may_exist = False  # True once create-cluster has been sent, even if its response was lost.
         self._cluster = cluster
         self._source = source
         self._plan = plan
         self._options = options
-        self._marker = marker
+        self._progress = progress
+        self._tag = f"{progress.marker}-{progress.token}"
+        self._ledger = ledger
         self._aws = aws
         self._waiter = waiter
         self._report = report
         self._other_clusters = 0  # The other clusters in the destination's Region, and their HSMs.
         self._other_hsms = 0
         self._assumed_hsms = 0
+        self._rivals: list[str] = []  # The clusters that other directories created for the same migration.
+
+    def _is_own(self, cluster: Description) -> bool:
+        tag = dict(cluster.tags)[TAG]
+        return (tag == self._tag or tag == self._progress.marker and self._progress.has_earlier_release
+                or cluster.id in self._options.adopted
+                or cluster.id == read_possibly_truncated(cluster_id_file(self._plan, self._options)).strip())
 
     def find(self) -> None:
         """Looks for the cluster that an earlier run created, and sets the destination's ID if there is one."""
         clusters = [cluster for cluster in self._aws.list_clusters(self._cluster.region)
                     if not cluster.state.startswith("DELETE")]
-        own = [cluster for cluster in clusters if (TAG, self._marker) in cluster.tags]
+        related = [cluster for cluster in clusters if dict(cluster.tags).get(TAG, "").startswith(self._progress.marker)]
+        own = [cluster for cluster in related if self._is_own(cluster)]
         if len(own) > 1:
-            raise Failure(f"Several clusters have the tag {TAG}={self._marker}: {listing(each.id for each in own)}. "
+            raise Failure(f"Several clusters were created for this migration: {listing(each.id for each in own)}. "
                           "Choose one with --destination-cluster-id.")
+        self._rivals = [cluster.id for cluster in related if cluster not in own and not self._options.allow_duplicates]
         others = [cluster for cluster in clusters if cluster not in own]
         self._other_clusters, self._other_hsms = len(others), sum(len(cluster.hsms) for cluster in others)
         if own:
             self._cluster.id, self._cluster.description = own[0].id, own[0]
+            self._ledger.claim(own[0].id)
+
+    def _has_no_rival(self) -> Precondition:
+        def holds() -> bool:
+            self.find()
+            return not self._rivals
+
+        return Precondition(CLUSTER, "No other directory has created a cluster for this migration.", holds)
 
     @property
     def is_finished(self) -> bool:
@@ -109,7 +140,20 @@ class NewCluster:
                 or (self._source.description.subnets if self._cluster.region == self._source.region else ()))
 
     def check(self, quotas: Quotas, hsms_to_be_deleted: int) -> None:
-        region = self._cluster.region
+        region, hsms = self._cluster.region, len(self._cluster.description.hsms)
+        if self._ledger.finished(CLUSTER):
+            if not self._cluster.id:
+                self._report.finding(Level.STOP, "The cluster that this migration created has been deleted. To create "
+                                     "another cluster, pass --repair cluster.")
+            elif hsms < self.hsm_count:
+                self._report.finding(Level.STOP, f"Cluster {self._cluster.id} was finished, but now has only {hsms} of "
+                                     f"{self.hsm_count} HSMs. To add HSMs, pass --repair cluster. To accept a smaller "
+                                     "cluster, pass --hsms.")
+            return
+        for rival in self._rivals:
+            self._report.finding(Level.STOP, f"Cluster {rival} was created for the same source, but not from this "
+                                 "directory, so it may belong to someone else. To create a separate cluster, pass "
+                                 f"--allow-duplicates. If that cluster is yours, pass --adopt {rival} to use it.")
         if not self._cluster.id and not self._subnets():
             text = f"The new cluster will be in Region {region}. Specify its subnets with --subnet-ids."
             if not self._options.preflight:
@@ -120,10 +164,10 @@ class NewCluster:
                                  "the client can use a key only if at least two HSMs have it. Pass --hsms 2.")
         if not self._cluster.id:
             quotas.check(region, "clusters", self._other_clusters + 1)
-        if len(self._cluster.description.hsms) < self.hsm_count:
+        if hsms < self.hsm_count:
             quotas.check(region, "HSMs", self._other_hsms - hsms_to_be_deleted + self.hsm_count)
 
-    def create(self, backup_id: str = "") -> None:
+    def create(self, backup_id: str = "", is_backup_usable: Precondition | None = None) -> None:
         planned = self._plan.destination
         self._report.say(f"Creating a cluster from backup {backup_id}." if backup_id else "Creating a cluster.")
         options = ["--hsm-type", planned.hsm_type, "--subnet-ids", *self._subnets()]
@@ -136,12 +180,17 @@ class NewCluster:
             # The network type can't be changed later, and an inventory from an old AWS CLI doesn't show it.
             if (planned.network_type or self._source.description.network_type) == "DUALSTACK":
                 options += ["--network-type", "DUALSTACK"]
-        tags = [{"Key": key, "Value": value} for key, value in (*self._plan.tags, (TAG, self._marker))]
+        tags = [{"Key": key, "Value": value} for key, value in (*self._plan.tags, (TAG, self._tag))]
+        only_if = self._has_no_rival().along_with(
+            Precondition(CLUSTER, "This directory hasn't created a cluster yet.", lambda: not self._cluster.id))
         self.may_exist = not self._options.dry_run
         try:
             response = self._aws.change(planned.region, "cloudhsmv2", "create-cluster", *options,
-                                        "--tag-list", json.dumps(tags))
+                                        "--tag-list", json.dumps(tags),
+                                        only_if=only_if.along_with(is_backup_usable) if is_backup_usable else only_if)
             self._cluster.id = response["Cluster"]["ClusterId"].text() if response else "NEW-ID"
+        except NotSent as failure:
+            raise Fatal(str(failure)) from None
         except Failure as failure:
             raise Fatal(f"Can't create the cluster. {failure} If AWS created the cluster despite this error, the next "
                         "run will find the cluster by its tag.") from None
@@ -164,14 +213,17 @@ class NewCluster:
         """Adds HSMs until the cluster has this many, and spreads them across its Availability Zones."""
         cluster = self._cluster
         zones = cluster.description.zones or ("ZONE",)
+        only_if = self._has_no_rival().along_with(Precondition(
+            CLUSTER, f"Cluster {cluster.id} has fewer than {plural(count, 'HSM')}.",
+            lambda: len(cluster.description.hsms) < count))
         while len(cluster.description.hsms) + self._assumed_hsms < count:
             zone = zones[(len(cluster.description.hsms) + self._assumed_hsms) % len(zones)]
             try:
                 response = self._aws.change(cluster.region, "cloudhsmv2", "create-hsm", "--cluster-id", cluster.id,
-                                            "--availability-zone", zone)
+                                            "--availability-zone", zone, only_if=only_if)
                 hsm_id = response["Hsm"]["HsmId"].text() if response else "NEW-HSM"
             except Failure as failure:
                 raise Fatal(f"Can't add an HSM to {cluster.id}. {failure}") from None
             if not response:
                 self._assumed_hsms += 1
-            self._waiter.for_aws(f"Waiting for {hsm_id} to become active", 60, lambda: cluster.is_idle_with_hsm(hsm_id))
+            cluster.await_hsm(hsm_id)

@@ -40,6 +40,15 @@ which must be in the same directory as migrate.sh.
                                   the default is 30 seconds.
   --rsa-bits 2048|3072|4096       Set the size of the RSA transport keys. The default is 4096 bits for a real migration
                                   and 2048 bits for a rehearsal.
+  --key-policy FILE               Create KMS keys with the key policy in FILE instead of the default key policy.
+
+The runbook changes only what the plan names or this directory created, and doesn't change what it has finished. The
+following options make exceptions. When one of them applies, the runbook prints the value to pass.
+  --repair ITEM,ITEM...           Migrate these finished items again, which restores what was deleted. An item is
+                                  key:REFERENCE, user:NAME, cluster, or all.
+  --adopt ID,ID...                Treat these resources as if this directory had created them. An ID is a cluster ID,
+                                  an HSM ID, a KMS key ARN, or the reference of a temporary key.
+  --allow-duplicates              Create a separate cluster or KMS key even if another directory has created one.
 
 The following options override the safety checks of an in-place migration. The runbook logs each override.
   --allow-connected-key-store     Continue even if a connected KMS custom key store prevents logging in as kmsuser.
@@ -68,8 +77,9 @@ failure or an interruption, run the same command again. The runbook resumes with
 IN_PLACE_OVERRIDES = ("--allow-connected-key-store", "--allow-missing-passwords", "--allow-rolled-back",
                       "--allow-warnings")
 FLAGS = ("--rehearsal", "--real", "--preflight", "--dry-run", "--allow-new-keys", "--skip-iam-check",
-         "--single-commands", *IN_PLACE_OVERRIDES)
-PATH_OPTIONS = ("--credentials", "--destination-credentials", "--signing-keys", "--ca-cert", "--ca-key")
+         "--single-commands", "--allow-duplicates", *IN_PLACE_OVERRIDES)
+PATH_OPTIONS = ("--credentials", "--destination-credentials", "--signing-keys", "--ca-cert", "--ca-key",
+                "--key-policy")
 # The pattern of each other option's value, and the error message for a value that doesn't match it.
 VALUE_FORMATS = {
     "--approval-timeout": ("0|[1-9][0-9]{0,5}", "--approval-timeout requires a number of seconds."),
@@ -80,6 +90,10 @@ VALUE_FORMATS = {
                                  "--destination-cluster-id requires a cluster ID, such as cluster-abcdefghijk."),
     "--backup-id": ("backup-[a-zA-Z0-9]+", "--backup-id requires a backup ID, such as backup-abcdefghijk."),
     "--subnet-ids": ("(subnet-[a-f0-9]+[, ]?)+", "--subnet-ids requires a comma-separated list of subnet IDs."),
+    "--repair": (r"((all|cluster|key:0x[0-9a-f]+|user:[\w.~-]+)(,|$))+",
+                 "--repair requires a comma-separated list of key:REFERENCE, user:NAME, cluster, or all."),
+    "--adopt": (r"(((cluster|hsm)-\w+|0x[0-9a-f]+|arn:[\w-]+:kms:[\w:/-]+)(,|$))+",
+                "--adopt requires a comma-separated list of cluster IDs, HSM IDs, KMS key ARNs, or key references."),
 }
 
 
@@ -107,6 +121,10 @@ class Options:
     backup_id: str
     ca_cert: Path | None
     ca_key: Path | None
+    key_policy: Path | None
+    repairs: tuple[str, ...]
+    adopted: tuple[str, ...]
+    allow_duplicates: bool
 
     @property
     def is_read_only(self) -> bool:
@@ -132,9 +150,10 @@ def split_arguments(arguments: Sequence[str]) -> tuple[set[str], dict[str, str]]
         elif name not in PATH_OPTIONS and name not in VALUE_FORMATS:
             raise UsageError(f"Unknown option {printable(name)}.")
         else:
-            values[name] = value if equals else next(remaining, (0, ""))[1]
-            if not values[name]:
+            value = value if equals else next(remaining, (0, ""))[1]
+            if not value:
                 raise UsageError(f"{name} requires a value.")
+            values[name] = f"{values[name]},{value}" if name in values and name in ("--repair", "--adopt") else value
     return flags, values
 
 
@@ -158,7 +177,7 @@ def check_values(values: dict[str, str]) -> None:
             raise UsageError(message)
     if "--signing-keys" in values and not os.path.isdir(values["--signing-keys"]):
         raise UsageError("--signing-keys requires a directory.")
-    for name in "--ca-cert", "--ca-key":
+    for name in "--ca-cert", "--ca-key", "--key-policy":
         if name in values and not os.access(values[name], os.R_OK):
             raise UsageError(f"Can't read the file that you passed to {name}.")
     if "--ca-key" in values and "--ca-cert" not in values:
@@ -198,4 +217,8 @@ def read_options(arguments: Sequence[str]) -> Options:
         hsms=int(values["--hsms"]) if "--hsms" in values else None,
         backup_id=values.get("--backup-id", ""),
         ca_cert=paths.get("--ca-cert"),
-        ca_key=paths.get("--ca-key"))
+        ca_key=paths.get("--ca-key"),
+        key_policy=paths.get("--key-policy"),
+        repairs=tuple(re.findall("[^,]+", values.get("--repair", "").lower())),
+        adopted=tuple(re.findall("[^,]+", values.get("--adopt", ""))),
+        allow_duplicates="--allow-duplicates" in flags)

@@ -32,6 +32,7 @@ ROW_OUTCOMES = {FAILED: Outcome.FAILED, UNVERIFIED: Outcome.NOT_VERIFIED, PENDIN
 class KeyCounts:
     outcomes: collections.Counter[Outcome]
     only_on_source: int
+    unverified: list[str]  # Each key that couldn't be verified, with the reason.
 
     @property
     def migrated(self) -> int:
@@ -50,7 +51,7 @@ class KeyCounter:
     unlisted_users: list[str]
 
     def count(self) -> KeyCounts:
-        counts = KeyCounts(collections.Counter(), 0)
+        counts = KeyCounts(collections.Counter(), 0, [])
         keys = {} if self.plan.kind == "in-place" else dict(self.source_keys)
         keys.update((reference, planned.key) for reference, planned in self.plan.keys.items())
         for reference, key in keys.items():
@@ -58,6 +59,8 @@ class KeyCounter:
                 continue
             outcome = self._outcome(key)
             counts.outcomes[outcome] += 1
+            if outcome is Outcome.NOT_VERIFIED:
+                counts.unverified.append(f"{key}: {self._why_unverified(key)}")
             counts.only_on_source += (self.plan.kind != "in-place" and reference in self.source_keys
                                       and not self._has_copy(reference))
         return counts
@@ -106,3 +109,15 @@ class KeyCounter:
         else:
             is_verified = listed.has_fingerprint and (self.compares_material or self.plan.kind != "in-place")
         return Outcome.VERIFIED if is_verified else Outcome.NOT_VERIFIED
+
+    def _why_unverified(self, key: Key) -> str:
+        row, listed = self.results.rows.get(key.reference), self.source_keys.get(key.reference, key)
+        if row and row.result == UNVERIFIED:
+            return row.detail
+        if row and row.proof == LABEL_ONLY or not listed.key_type:
+            return "Only the key reference and label could be compared."
+        if self.plan.kind == "kms":
+            return "AWS KMS shows no key check value for a secret key."
+        if not listed.has_fingerprint:
+            return "The key list shows neither a public key nor a key check value for this key."
+        return MATERIAL_NOT_COMPARED

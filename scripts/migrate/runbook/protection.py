@@ -5,10 +5,7 @@ Only the users themselves can enable MFA, and the other settings would block the
 
 from __future__ import annotations
 
-import contextlib
-
 from .cluster import Cluster
-from .errors import Failure
 from .plan import QUORUM_SERVICES, Plan
 from .report import Report
 
@@ -43,25 +40,24 @@ def enforces_mtls(cluster: Cluster) -> bool:
 
 def compare_mtls(source: Cluster, destination: Cluster, report: Report, is_clone: bool) -> None:
     """Compares the trust anchors by value. A clone of an older backup has the anchors from that time."""
-    with contextlib.suppress(Failure):  # The checks of both clusters report failed reads and logins.
-        wanted, actual = source.trust_anchors(), destination.trust_anchors()
-        if wanted - actual and (actual or is_clone):
-            report.fail("The destination is missing some of the source's mutual TLS trust anchors, so it can't "
-                        "authenticate the source's clients. Register each missing certificate on the destination with "
-                        "'cluster mtls register-trust-anchor'.")
-        elif wanted - actual:
-            report.note("The source has trust anchors for mutual TLS, which aren't migrated. Register the trust "
-                        "anchors on the destination. If the source enforces mutual TLS, also run 'cluster mtls "
-                        "set-enforcement --level cluster' on the destination.")
-        if actual - wanted:
-            report.note("The destination has trust anchors for mutual TLS that the source doesn't have. Make sure that "
-                        "you want the destination to accept client certificates from those CAs.")
-        if actual:
-            was_enforced, is_enforced = bool(wanted) and enforces_mtls(source), enforces_mtls(destination)
-            if was_enforced and not is_enforced:
-                add_note = report.fail if is_clone else report.note
-                add_note("The source enforces mutual TLS, but the destination doesn't. Run 'cluster mtls "
-                         "set-enforcement --level cluster' on the destination.")
-            elif is_enforced and not was_enforced:
-                report.note("The destination is stricter than the source: it enforces mutual TLS. Before cutover, "
-                            "install a trusted client certificate on every client.")
+    wanted, actual = source.trust_anchors(), destination.trust_anchors()
+    if wanted - actual and (actual or is_clone):
+        report.fail("The destination is missing some of the source's mutual TLS trust anchors, so it can't "
+                    "authenticate the source's clients. Register each missing certificate on the destination with "
+                    "'cluster mtls register-trust-anchor'.")
+    elif wanted - actual:
+        report.note("The source has trust anchors for mutual TLS, which aren't migrated. Register the trust "
+                    "anchors on the destination. If the source enforces mutual TLS, also run 'cluster mtls "
+                    "set-enforcement --level cluster' on the destination.")
+    if actual - wanted:
+        report.note("The destination has trust anchors for mutual TLS that the source doesn't have. Make sure that "
+                    "you want the destination to accept client certificates from those CAs.")
+    if actual:
+        was_enforced, is_enforced = bool(wanted) and enforces_mtls(source), enforces_mtls(destination)
+        if was_enforced and not is_enforced:
+            add_note = report.fail if is_clone else report.note
+            add_note("The source enforces mutual TLS, but the destination doesn't. Run 'cluster mtls "
+                     "set-enforcement --level cluster' on the destination.")
+        elif is_enforced and not was_enforced:
+            report.note("The destination is stricter than the source: it enforces mutual TLS. Before cutover, "
+                        "install a trusted client certificate on every client.")

@@ -8,6 +8,7 @@ from typing import Callable, Collection, Sequence
 from .accounts import Account
 from .errors import Failure
 from .keys import INCONSISTENT, Key, differences, differences_from_plan, stricter_settings
+from .ledger import Ledger
 from .results import EARLIER_RUN, Results, Row
 from .source_checks import SourceCheck
 from .state import SavedKeys
@@ -50,11 +51,12 @@ class Recognizer:
     """Matches one owner's keys with their copies. It uses the most recent key list of the destination."""
 
     def __init__(self, destination: Account, expected: Callable[[Row], Key], transport: Transport, saved: SavedKeys,
-                 results: Results) -> None:
+                 ledger: Ledger, results: Results) -> None:
         self._destination = destination
         self._expected = expected  # Returns the source's key, with the label that its copy should have.
         self._transport = transport
         self._saved = saved
+        self._ledger = ledger
         self._results = results
         self._claimed: set[str] = set()
         self._by_label: dict[str, list[Key]] = {}
@@ -76,6 +78,7 @@ class Recognizer:
     def _claim(self, row: Row, copy: Key) -> None:
         row.new_reference = copy.reference
         self._claimed.add(copy.reference)
+        self._ledger.allow_copy(copy.reference)
 
     def _use_saved_progress(self, row: Row) -> None:
         """Claims the copy that an earlier run recorded.
@@ -99,6 +102,7 @@ class Recognizer:
         """Returns whether two keys have the same material, or None if they can't be compared."""
         # A key check value has only 24 bits, so secret keys are compared with the witness key where possible.
         if original.key_class == "secret-key" and candidate.has("extractable"):
+            self._ledger.allow_copy(candidate.reference)
             try:
                 return self._transport.have_same_material(original, candidate)
             except Failure as failure:

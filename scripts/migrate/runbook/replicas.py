@@ -44,10 +44,14 @@ def key_on_every_hsm(account: Account, reference: str) -> Key:
     return key
 
 
+def copy_differences(original: Key, copy: Key) -> list[str]:
+    """Names everything that a key list shows to differ between a key and its copy."""
+    found = setting_differences(original, copy)
+    found += [] if original.has_same_type(copy) else ["type"]
+    found += [] if original.label == copy.label else ["label"]
+    return found + (["key material"] if original.has_other_material(copy) else [])
+
+
 def replica_differences(original: Key, replica: Key) -> str:
     """Names everything that differs between two keys that should be identical. Returns "" if nothing does."""
-    found = setting_differences(original, replica) + differences(original.origin, replica.origin)
-    found += [] if original.has_same_type(replica) else ["type"]
-    found += [] if original.label == replica.label else ["label"]
-    found += ["key material"] if original.has_other_material(replica) else []
-    return listing(found)
+    return listing(copy_differences(original, replica) + differences(original.origin, replica.origin))

@@ -3,15 +3,17 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, replace
-from typing import Sequence
+from typing import Callable, Container, Sequence
 
 from .accounts import Account
 from .cluster import Cluster
 from .errors import Failure
+from .gate import Precondition
+from .ledger import Ledger, key_item
 from .plan import PlannedUser
 from .recognition import keep_copy_of_deleted_key
 from .replicas import await_synchronization, key_on_every_hsm, replica_differences
-from .results import EQUAL_LISTS, LABEL_ONLY, Results, Row
+from .results import EQUAL_LISTS, LABEL_ONLY, PENDING, Results, Row
 from .source_checks import SourceCheck
 from .temporary import TemporaryKeys
 from .users import Users, user_options
@@ -35,13 +37,13 @@ class CloneUsers(Users):
         else:
             super().check_credentials_for(user)
 
-    def add(self, user: PlannedUser) -> None:
+    def add(self, user: PlannedUser, only_if: Precondition) -> None:
         if not self._replicates(user):
-            super().add(user)
+            super().add(user, only_if)
             return
         self.source.admin().change("user", "replicate", *user_options(user),
                                    *both_clusters(self.source, self.destination),
-                                   together_with=self.destination.admin())
+                                   together_with=self.destination.admin(), only_if=only_if)
         if self.dry_run:
             self.destination.users[user.name] = replace(self.destination.user(user.name),
                                                         has_mfa=self.source.user(user.name).has_mfa)
@@ -66,6 +68,7 @@ class Replication:
     destination: Cluster
     source_check: SourceCheck
     temporary: TemporaryKeys
+    ledger: Ledger
     results: Results
     waiter: Waiter
     dry_run: bool
@@ -87,19 +90,28 @@ class Replication:
         else:
             self._migrate_as_owner(rows, on_source, on_clone)
 
-    def _replicate(self, row: Row, on_source: Account, on_clone: Account) -> None:
+    def _replicate(self, row: Row, on_source: Account, on_clone: Account, only_if: Precondition) -> None:
+        if self.ledger.finished(only_if.item):
+            return
         try:
             self._errors.pop(row.reference, None)
             on_source.change("key", "replicate", "--filter", f"key-reference={row.reference}",
-                             *both_clusters(self.source, self.destination), together_with=on_clone)
+                             *both_clusters(self.source, self.destination), together_with=on_clone, only_if=only_if)
         except Failure as failure:
             self._errors[row.reference] = failure
 
+    def _verify_each(self, rows: Sequence[Row], verify: Callable[[Row], None], clone_has: Container[str]) -> None:
+        for row in rows:
+            if row.result == PENDING and row.reference not in clone_has and self.ledger.finished(
+                    key_item(row.reference)):
+                self.results.fail_finished(row, "The migrated key no longer exists on the clone.")
+        self.results.each(rows, verify)
+
     def _migrate_as_owner(self, rows: Sequence[Row], on_source: Account, on_clone: Account) -> None:
         def replicate(row: Row) -> None:
-            self.source_check.require_as_planned(row.reference)
+            key = self.source_check.require_as_planned(row.reference)
             if row.reference not in on_clone.keys or not on_clone.keys[row.reference].is_on_every_hsm:
-                self._replicate(row, on_source, on_clone)
+                self._replicate(row, on_source, on_clone, on_source.key_is_unchanged(key, key_item(row.reference)))
 
         def verify(row: Row) -> None:
             if row.reference not in on_clone.keys and row.reference in self._errors:
@@ -115,7 +127,7 @@ class Replication:
         self.results.each(rows, replicate, percent=100)
         if not self.dry_run:
             await_synchronization(on_clone, self.waiter, ignore=self.temporary.is_own)
-            self.results.each(rows, verify)
+            self._verify_each(rows, verify, on_clone.keys)
 
     def _migrate_as_admin(self, rows: Sequence[Row], login_problem: Failure, was_rejected: bool) -> None:
         """An admin can replicate keys, but sees only their references and labels."""
@@ -126,7 +138,10 @@ class Replication:
             if row.reference not in source_labels or row.reference in self.source_check.drift:
                 self.source_check.require_as_planned(row.reference)
             if row.reference not in clone_labels or row.method == "replicate":
-                self._replicate(row, on_source, on_clone)
+                self._replicate(row, on_source, on_clone, Precondition(
+                    key_item(row.reference), f"The source has key {row}.",
+                    lambda: on_source.list_labels("--filter", f"key-reference={row.reference}") == {
+                        row.reference: row.label}))
 
         def verify(row: Row) -> None:
             if row.reference in self._errors:
@@ -145,4 +160,4 @@ class Replication:
             self.results.each(rows, replicate, percent=50)
             clone_labels = on_clone.list_labels()
             self.destination.require_every_hsm()
-            self.results.each(rows, verify)
+            self._verify_each(rows, verify, clone_labels)

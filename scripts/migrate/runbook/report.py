@@ -107,9 +107,11 @@ class Report:
 
     def print_notes(self) -> None:
         for text, subjects in list(self._notes.items()):
-            hidden = len(subjects) - MAX_SUBJECTS_IN_SUMMARY
-            shown = subjects[:MAX_SUBJECTS_IN_SUMMARY] + ([f"and {hidden} more"] if hidden > 0 else [])
+            shown = subjects if self._log is None else subjects[:MAX_SUBJECTS_IN_SUMMARY]
             self.say("\n    ".join([f"- {text}", *shown]))
+            if len(subjects) > len(shown):
+                self.say(f"    and {len(subjects) - len(shown)} more, which are listed in the log")
+                self.log("\n".join(f"    {subject}" for subject in subjects[len(shown):]))
 
     # Findings of the preflight and the final check
 

@@ -11,6 +11,7 @@ from typing import Callable, Sequence
 
 from .errors import Failure, Fatal
 from .files import read_possibly_truncated, write_durably
+from .ledger import Ledger, key_item
 from .options import Options
 from .plan import Plan, PlannedKey
 from .report import Report
@@ -87,7 +88,7 @@ def as_text_cell(text: str) -> str:
 
 
 class Results:
-    def __init__(self, plan: Plan, options: Options, report: Report, state_directory: Path) -> None:
+    def __init__(self, plan: Plan, options: Options, report: Report, ledger: Ledger, state_directory: Path) -> None:
         self.path = plan.path.parent / f"result-{options.mode}.csv"
         self.rows = {reference: first_row(plan, planned) for reference, planned in plan.keys.items() if planned.method}
         self.unplanned: dict[str, Row] = {}  # The source's keys that are newer than the plan.
@@ -95,6 +96,7 @@ class Results:
         self.keys_to_migrate = len(self.having(PENDING))
         self._is_dry_run = options.dry_run
         self._report = report
+        self._ledger = ledger
         self._draft = state_directory / "result.new"
         self._work_done = 0  # In percent of one key.
         self._started_at: float | None = None
@@ -110,7 +112,9 @@ class Results:
     # Recording results
 
     def succeed(self, row: Row, detail: str = "") -> None:
-        """Records a migrated key. The caller has set row.new_reference and row.proof."""
+        """Records a migrated key, which finishes it. The caller has set row.new_reference and row.proof."""
+        if row.method != "in-place":  # That method never changes a key.
+            self._ledger.finish(key_item(row.reference), row.new_reference, row.proof)
         row.result, row.detail = MIGRATED, detail or row.detail
         if not self._is_dry_run:
             self._report.say(f"  {row.reference} -> {row.new_reference} {quoted(row.label)}: "
@@ -119,6 +123,11 @@ class Results:
     def fail(self, row: Row, reason: str) -> None:
         row.result, row.detail = FAILED, reason
         self._report.warn(f"Key {row} failed. {reason}")
+
+    def fail_finished(self, row: Row, difference: str) -> None:
+        """Records that the copy of a finished key has changed. Later runs don't undo that on their own."""
+        self.fail(row, difference)
+        self._ledger.report_difference(key_item(row.reference))
 
     def give_up(self, row: Row, reason: str) -> None:
         """Records the failure of a pending key. If the key has a copy that wasn't verified, the result says so."""

@@ -1,7 +1,7 @@
 """The steps that all migration methods share. The module of each method defines a subclass that is named Route.
 
-main.py calls the public steps in this order: check_options, preflight, judge_preflight, finish_preflight, migrate,
-final_check, and clean_up. Only a subclass's migrate and clean_up change a cluster.
+main.py calls the public steps in this order: check_options, preflight, judge_preflight, finish_preflight, begin,
+migrate, final_check, and clean_up. Only a subclass's migrate and clean_up change a cluster.
 """
 
 from __future__ import annotations
@@ -24,10 +24,12 @@ from .gate import Gate
 from .guards import Programs
 from .host import Host
 from .keys import Key
+from .ledger import Ledger
 from .options import Options
 from .outcomes import KeyCounter, KeyCounts
 from .plan import Plan
 from .preflight import check_aws_commands, check_iam_actions, check_read_permission, check_source_identity
+from .rehearsal import notice_loaded_snapshot
 from .report import STDERR, STDOUT, Level, Report
 from .results import EARLIER_RUN, MIGRATED, PENDING, Results, Row
 from .signing import Signer
@@ -77,7 +79,11 @@ class BaseRoute(abc.ABC):
         self.source = Cluster("source", self.plan.source, setup.source_passwords, self.aws, self.login_tools)
         describe_cluster(self.source, self.report)  # The marker of the saved progress depends on its certificate.
         self.progress = Progress(self.plan, self.options, self.source.description.certificate)
-        self.results = Results(self.plan, self.options, self.report, self.progress.directory)
+        if self.options.mode == "rehearsal":
+            notice_loaded_snapshot(self.progress, self.host, self.waiter.now())
+        self.ledger = Ledger(self.plan, self.options, self.progress, self.report, self.destination_id,
+                             self.source.find_key)
+        self.results = Results(self.plan, self.options, self.report, self.ledger, self.progress.directory)
         self.source_check = SourceCheck(self.source, self.plan, self.results, self.client, self.report,
                                         self.options.allow_new_keys)
         self.inventory: FinalInventory | None = None  # Set when the final check begins.
@@ -111,6 +117,10 @@ class BaseRoute(abc.ABC):
     def clusters(self) -> list[Cluster]:
         return [self.source]
 
+    def destination_id(self) -> str:
+        """Names the destination in saved records. The name is empty until a new cluster has been created."""
+        return self.clusters()[-1].id
+
     def collect_options(self) -> list[str]:
         return []
 
@@ -136,6 +146,8 @@ class BaseRoute(abc.ABC):
                       ("--backup-id", options.backup_id, "--backup-id applies only to a plan that creates a clone."),
                       ("--ca-key", options.ca_key,
                        "--ca-key applies only to a plan that creates a new, empty cluster instead of a clone."),
+                      ("--key-policy", options.key_policy, "--key-policy applies only to a migration to AWS KMS."),
+                      ("--repair", options.repairs, "--repair doesn't apply to an in-place migration."),
                       *((name, name, f"The option {name} applies only to an in-place migration.")
                         for name in options.overrides)]
         for name, value, message in restricted:
@@ -224,6 +236,10 @@ class BaseRoute(abc.ABC):
 
     # The migration
 
+    def begin(self) -> None:
+        """Runs before the first change, and before the results file of the previous run is replaced."""
+        self.progress.begin()
+
     def for_each_owner(self, methods: Collection[str], migrate_keys: Callable[[str, Sequence[Row]], None]) -> None:
         """Calls migrate_keys with each owner's pending keys. If it fails, so do the keys that are still pending."""
         written_at = time.monotonic()
@@ -265,12 +281,15 @@ class BaseRoute(abc.ABC):
             row = self.results.rows.get(reference)
             if row and row.result == MIGRATED and row.proof != EARLIER_RUN:
                 self.results.fail(row, f"The key was migrated, but no longer matches the plan. {drift.message}")
+        for cluster in self.clusters():
+            if self.final_keys(cluster) is None:
+                self.inventory.report_gap(cluster, "The 'collect' script didn't save a readable list of the keys.")
         self.inventory.record_rejected_logins(self.clusters())
         self.inventory.finish()
         if self.report.print_findings(STDERR, self.final_blocking_levels):
             self.report.fail("The final check found problems, which are listed above this summary.")
 
-    def _final_keys(self, cluster: Cluster) -> dict[str, Key] | None:
+    def final_keys(self, cluster: Cluster) -> dict[str, Key] | None:
         return self.inventory.keys(cluster) if self.inventory else None
 
     def _check_usability(self) -> None:
@@ -279,19 +298,19 @@ class BaseRoute(abc.ABC):
         carried = [reference for reference, planned in self.plan.keys.items()
                    if not planned.method and not planned.is_excluded and (is_in_place or planned.is_unseen)]
         if not is_in_place and not self.options.allow_new_keys:
-            carried += [reference for reference in self._final_keys(self.source) or {}
+            carried += [reference for reference in self.final_keys(self.source) or {}
                         if reference not in self.plan.keys]
         check_hsm_count(destination, self.plan.source.hsms if is_in_place else len(self.source.description.hsms),
                         self.report)
         check_services(destination, self.report)
-        check_keys(destination, self._final_keys(destination) or {}, carried if self.keeps_references else [],
+        check_keys(destination, self.final_keys(destination) or {}, carried if self.keeps_references else [],
                    self.plan, self.results, self.report)
 
     def count_keys(self) -> KeyCounts:
-        source_keys = self._final_keys(self.source)
+        source_keys = self.final_keys(self.source)
         if source_keys is None:
             source_keys = {reference: planned.key for reference, planned in self.plan.keys.items()}
-        destination_keys = None if self.plan.kind == "kms" else self._final_keys(self.clusters()[-1])
+        destination_keys = None if self.plan.kind == "kms" else self.final_keys(self.clusters()[-1])
         return KeyCounter(self.plan, self.results, source_keys, destination_keys or {}, self.keeps_references,
                           self.options.allow_new_keys, self.source_check.compares_material,
                           self.source_check.unlisted_users).count()

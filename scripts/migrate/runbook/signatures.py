@@ -9,6 +9,7 @@ from .der import ecdsa_signature_der, public_key_der
 from .errors import Failure
 from .host import Host
 from .keys import Key
+from .ledger import key_item
 from .report import Level, Report
 from .results import Row
 from .signing import decode_base64
@@ -46,7 +47,8 @@ class SignatureTest:
             return self._skip(row, f"This host's openssl doesn't support the curve {original.curve}.")
         try:
             response = owner.change("crypto", "sign", "ecdsa" if original.curve else "rsa-pkcs", "--key-filter",
-                                    copy.filter, "--hash-function", "sha512", "--data-path", str(self._message))
+                                    copy.filter, "--hash-function", "sha512", "--data-path", str(self._message),
+                                    only_if=owner.key_is_unchanged(copy, key_item(row.reference)))
         except Failure as failure:
             return self._skip(row, f"The destination failed to sign a test message with the migrated key. {failure}")
         if response is None:

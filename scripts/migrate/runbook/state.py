@@ -12,6 +12,7 @@ import errno
 import hashlib
 import os
 import re
+import secrets
 import shutil
 import time
 from dataclasses import dataclass
@@ -81,34 +82,16 @@ def locked(directory: Path, host: Host) -> Iterator[None]:
         remove(lock)
 
 
-class Progress:
-    """Records for the next run, which checks each one against the clusters before it relies on it.
+class Records:
+    """A directory of records for the next run, which checks each one against the clusters before it relies on it.
 
     Each record is on disk before its method returns. A record ends with a newline, so one that a crash truncated is
     recognized and ignored.
     """
 
-    def __init__(self, plan: Plan, options: Options, source_certificate: str) -> None:
-        # A twin has the same IDs and key references as its original, but another cluster certificate. The marker
-        # therefore distinguishes this migration from all others. It names the progress directory, and identifies the
-        # temporary keys, clusters, and backups that this migration creates. Command-line options don't affect it.
-        target = plan.destination
-        self.source_identity = digest(plan.source.cluster_id, encode_certificate(source_certificate))[:32]
-        self.marker = digest(self.source_identity, plan.kind, target.cluster_id, target.region, target.hsm_type,
-                             target.mode)[:32]
-        self.directory = plan.path.parent / "state" / f"{options.mode}-{self.marker}"
-        self._mode = options.mode
-        self._is_read_only = options.is_read_only
-
-    def create_directory(self) -> None:
-        if not self._is_read_only:
-            with self._writing():
-                make_directory(self.directory)
-
-    def all_markers(self) -> frozenset[str]:
-        """Returns this migration's marker and the markers of earlier plans in the same directory."""
-        matches = [re.search("-([0-9a-f]{32})$", path.name) for path in self.directory.parent.glob(f"{self._mode}-*")]
-        return frozenset([self.marker, *(match[1] for match in matches if match)])
+    def __init__(self, directory: Path, is_read_only: bool) -> None:
+        self.directory = directory
+        self._is_read_only = is_read_only
 
     @contextlib.contextmanager
     def _writing(self) -> Iterator[None]:
@@ -153,6 +136,49 @@ class Progress:
             with self._writing():
                 remove(self.directory / name)
                 flush(self.directory)
+
+
+class Progress(Records):
+    """The records of one migration, which is a source and a destination.
+
+    The marker is derived from both, so every directory for the same migration has the same marker. The token is random,
+    so a resource that carries it was created from this directory. Releases before 0.6.0 had no token. For a directory
+    that has their state, the marker therefore counts as a second token.
+    """
+
+    def __init__(self, plan: Plan, options: Options, source_certificate: str) -> None:
+        # A twin has the same IDs and key references as its original, but another cluster certificate.
+        target = plan.destination
+        self.source_identity = digest(plan.source.cluster_id, encode_certificate(source_certificate))[:32]
+        self.marker = digest(self.source_identity, plan.kind, target.cluster_id, target.region, target.hsm_type,
+                             target.mode)[:32]
+        self.shared = Records(plan.path.parent / "state", options.is_read_only)  # The records of all migrations.
+        super().__init__(self.shared.directory / f"{options.mode}-{self.marker}", options.is_read_only)
+        self.finished_record = f"finished-{options.mode}-{self.source_identity}"
+        self.is_rewound = False  # True if a snapshot has undone the earlier rehearsals.
+        self._mode = options.mode
+        tokens = self._tokens_of(self.directory)
+        self.token = next((token for token in tokens if token != self.marker), secrets.token_hex(16))
+        self.has_earlier_release = self.marker in tokens
+        self.is_being_upgraded = tokens == [self.marker]
+
+    def _tokens_of(self, directory: Path) -> list[str]:
+        if self.shared.exists(f"token-{directory.name}"):
+            return (self.shared.read(f"token-{directory.name}") or "").split()
+        return [directory.name.rpartition("-")[2]] if directory.is_dir() else []
+
+    def all_tokens(self) -> frozenset[str]:
+        """Returns the tokens of this migration and of earlier plans in the same directory."""
+        directories = self.shared.directory.glob(f"{self._mode}-{'[0-9a-f]' * 32}")
+        return frozenset([self.token, *(token for directory in directories for token in self._tokens_of(directory))])
+
+    def begin(self) -> None:
+        """Saves the token first, because a directory without one looks like that of an earlier release."""
+        self.shared.save(f"token-{self.directory.name}",
+                         f"{self.token} {self.marker}" if self.has_earlier_release else self.token)
+        if not self._is_read_only:
+            with self._writing():
+                make_directory(self.directory)
 
 
 @dataclass(frozen=True)

@@ -109,6 +109,8 @@ def print_summary(ending: Ending, aws_activity: Sequence[str], results: Results,
     weakly_checked = sum(row.proof == LABEL_ONLY for row in results.having(MIGRATED))
     if weakly_checked:
         report.note(f"Only the reference and label were checked for {weakly_checked} of the migrated keys.")
+    for subject in counts.unverified:
+        report.note("These migrated keys couldn't be verified.", subject)
     for row in results.unplanned.values():
         report.note("These keys are not in the plan, so the runbook didn't copy or verify them.", str(row))
     report.say("")

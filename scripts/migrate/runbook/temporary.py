@@ -1,6 +1,6 @@
 """Creates and deletes temporary keys. No other module deletes a key.
 
-A temporary key has the label "localhsm-migrate-OWNER" and an ID that begins with the migration's marker. A key is
+A temporary key has the label "localhsm-migrate-OWNER" and an ID that begins with this directory's token. A key is
 deleted only after a fresh list has shown both, and only while every HSM is reachable.
 """
 
@@ -18,10 +18,12 @@ from typing import Sequence
 from .answers import created_key
 from .cluster import Cluster
 from .errors import Failure, PermanentFailure
+from .gate import Precondition
 from .keys import INCONSISTENT, TAG, Key
+from .ledger import Ledger
 from .report import Report
 from .state import Progress
-from .waiting import Waiter
+from .waiting import HSM_ATTEMPTS, Waiter
 
 
 @dataclass
@@ -46,29 +48,49 @@ def pem_fingerprint(path: Path) -> str:
 
 
 class TemporaryKeys:
-    def __init__(self, progress: Progress, waiter: Waiter, report: Report, dry_run: bool) -> None:
-        self._marker = progress.marker
-        self._own_markers = progress.all_markers()
+    def __init__(self, progress: Progress, ledger: Ledger, adopted: Sequence[str], waiter: Waiter, report: Report,
+                 dry_run: bool) -> None:
+        self._token = progress.token
+        self._own_tokens = progress.all_tokens()
+        self._adopted = adopted
+        self._ledger = ledger
         self._waiter = waiter
         self._report = report
         self._is_dry_run = dry_run
         self._run_id = secrets.token_hex(4)
         self._numbers = itertools.count(1)
         self._leftovers: dict[tuple[Cluster, str], str] = {}  # The owners who may have temporary keys, and why.
+        self._stuck: set[tuple[Cluster, str]] = set()  # The owners for whom a cleanup has already timed out.
 
     def is_own(self, key: Key) -> bool:
-        """Returns true if this run, or an earlier run in the same directory, created the key."""
-        return key.label == f"{TAG}-{key.owner}" and key.id[:32] in self._own_markers
+        """Returns true if a run in this directory created the key, or if the operator adopted it."""
+        return key.label == f"{TAG}-{key.owner}" and (
+            key.id[:32] in self._own_tokens or len(key.id) >= 32 and key.reference in self._adopted)
+
+    def still_exists(self, key: TemporaryKey) -> Precondition:
+        """Returns the precondition for using a temporary key. If it was deleted, its reference may have been reused."""
+        return Precondition("", f"Key {key.reference} on the {key.cluster.side} is this run's temporary key.",
+                            lambda: key.reference in self._list(key.cluster, key.owner))
 
     def _list(self, cluster: Cluster, owner: str) -> dict[str, Key]:
-        return cluster.account(owner).find_keys(f"attr.label={TAG}-{owner}")
+        keys = cluster.account(owner).find_keys(f"attr.label={TAG}-{owner}")
+        return {reference: key for reference, key in keys.items() if self.is_own(key)}
+
+    @staticmethod
+    def _every_hsm_responds(cluster: Cluster, owner: str) -> Precondition:
+        """A temporary key on a single HSM can't be used or deleted, and an unreachable HSM would keep a deleted key."""
+        def holds() -> bool:
+            cluster.account(owner).require_every_hsm()
+            return True
+
+        return Precondition("", f"Every HSM of the {cluster.side} is reachable.", holds)
 
     # Creating keys
 
     def _begin(self, cluster: Cluster, owner: str) -> str:
         """Schedules the cleanup, and returns a unique ID attribute without its last digit."""
         self._leftovers[cluster, owner] = "The runbook stopped before it could delete the temporary keys."
-        return f"id=0x{self._marker}{self._run_id}{next(self._numbers):07x}"
+        return f"id=0x{self._token}{self._run_id}{next(self._numbers):07x}"
 
     def _await(self, cluster: Cluster, owner: str, reference: str) -> TemporaryKey:
         key = TemporaryKey(cluster, owner, reference)
@@ -85,14 +107,16 @@ class TemporaryKeys:
     def create(self, cluster: Cluster, owner: str, words: Sequence[str]) -> TemporaryKey:
         """Runs a command that creates one key. The command must end with a list of attributes."""
         key_id = self._begin(cluster, owner)
-        response = cluster.account(owner).change(*words, f"{key_id}0", "--label", f"{TAG}-{owner}")
+        response = cluster.account(owner).change(*words, f"{key_id}0", "--label", f"{TAG}-{owner}",
+                                                 only_if=self._every_hsm_responds(cluster, owner))
         return self._await(cluster, owner, created_key(response))
 
     def create_pair(self, cluster: Cluster, owner: str, words: Sequence[str]) -> tuple[TemporaryKey, TemporaryKey]:
         """Returns the public key and the private key. The command must end with the private key's attributes."""
         key_id, label = self._begin(cluster, owner), f"{TAG}-{owner}"
         response = cluster.account(owner).change(*words, f"{key_id}0", "--private-label", label, "--public-label",
-                                                 label, "--public-attributes", f"{key_id}1")
+                                                 label, "--public-attributes", f"{key_id}1",
+                                                 only_if=self._every_hsm_responds(cluster, owner))
         return (self._await(cluster, owner, created_key(response, "public_key")),
                 self._await(cluster, owner, created_key(response, "private_key")))
 
@@ -108,24 +132,24 @@ class TemporaryKeys:
 
     def set_flag(self, key: TemporaryKey, flag: str) -> None:
         """Sets a Boolean attribute to true, and repeats the command until every HSM shows it."""
-        def check_and_set() -> None:
+        def find_pending() -> list[TemporaryKey]:
             value = None if self._is_dry_run else self._read_back(key).settings[flag]
-            if value is True:
-                return
-            if flag in key.errors and value != INCONSISTENT:
+            if flag in key.errors and value is False:
                 raise PermanentFailure(str(key.errors[flag]))  # Every HSM rejected the command.
+            return [] if value is True else [key]
+
+        def change(_: TemporaryKey) -> None:
             account = key.cluster.admin() if flag == "trusted" else key.cluster.account(key.owner)
+            key.errors.pop(flag, None)
             try:
-                key.errors.pop(flag, None)
-                account.change("key", "set-attribute", "--filter", key.filter, "--name", flag, "--value", "true")
+                account.change("key", "set-attribute", "--filter", key.filter, "--name", flag, "--value", "true",
+                               only_if=self.still_exists(key))
             except Failure as failure:
                 key.errors[flag] = failure
-            raise Failure(f"The '{flag}' attribute of temporary key {key.reference} isn't yet true on every HSM in the "
-                          f"{key.cluster.side} cluster.")
 
         if flag not in key.flags:
-            self._waiter.for_hsms(f"Waiting for a temporary key's '{flag}' attribute to be true on every HSM",
-                                  check_and_set)
+            self._waiter.until_done(f"Waiting for a temporary key's '{flag}' attribute to be true on every HSM",
+                                    find_pending, change)
             key.flags.add(flag)
 
     # Deleting keys
@@ -141,56 +165,60 @@ class TemporaryKeys:
                 if any(map(self.is_own, account.keys.values())):
                     self.suspect(cluster, account.name)
 
-    def _delete(self, cluster: Cluster, key: Key) -> None:
-        owner = cluster.account(key.owner)
+    def _delete(self, cluster: Cluster, owner: str, key: Key) -> None:
+        """Records a failure as the reason why the key remains."""
+        self._ledger.claim(key.reference)
+        exists = self.still_exists(TemporaryKey(cluster, owner, key.reference))
+        responds = self._every_hsm_responds(cluster, owner)
         if key.settings["trusted"] in (True, INCONSISTENT):
             with contextlib.suppress(Failure):  # If the key can't be deleted, it should at least not stay trusted.
                 cluster.admin().change("key", "set-attribute", "--filter", key.filter, "--name", "trusted", "--value",
-                                       "false")
-        # An unreachable HSM would keep the key, and the client doesn't delete a key that is on only one HSM.
-        owner.require_every_hsm()
-        owner.change("key", "delete", "--filter", key.filter)
-
-    def _delete_listed_keys(self, cluster: Cluster, owner: str) -> str:
-        """Deletes the owner's temporary keys. Returns "" if there were none, and otherwise a status message."""
-        if self._is_dry_run:
-            cluster.account(owner).change("key", "delete", "--filter", "key-reference=EACH-TEMPORARY-KEY")
-            return ""
-        problem = ""
-        for key in filter(self.is_own, self._list(cluster, owner).values()):
-            try:
-                self._delete(cluster, key)
-                problem = problem or (f"The runbook sent the command to delete key {key.reference}, but hasn't "
-                                      "confirmed the deletion yet.")
-            except Failure as failure:
-                problem = f"Can't delete key {key.reference}. {failure}"
-        return problem
+                                       "false", only_if=exists)
+        try:
+            cluster.account(owner).change("key", "delete", "--filter", key.filter, only_if=responds.along_with(exists))
+            self._leftovers[cluster, owner] = f"The runbook couldn't confirm the deletion of key {key.reference}."
+        except Failure as failure:
+            self._leftovers[cluster, owner] = f"Can't delete key {key.reference}. {failure}"
 
     def try_to_remove(self, cluster: Cluster, owner: str) -> None:
         """Deletes the owner's temporary keys without checking the result. The next remove_all does that."""
+        if self._is_dry_run:
+            cluster.account(owner).change("key", "delete", "--filter", "key-reference=EACH-TEMPORARY-KEY",
+                                          only_if=self._every_hsm_responds(cluster, owner))
+            return
         with contextlib.suppress(Failure):
-            self._delete_listed_keys(cluster, owner)
+            for key in self._list(cluster, owner).values():
+                self._delete(cluster, owner, key)
 
-    def _sweep(self, cluster: Cluster, owner: str) -> None:
+    def _sweep(self, cluster: Cluster, owner: str, attempts: int) -> None:
         """Succeeds only if a list from every HSM shows no temporary key."""
-        problem = self._delete_listed_keys(cluster, owner)
-        if problem:
-            raise Failure(problem)
+        def find_remaining() -> list[Key]:
+            try:
+                cluster.require_every_hsm()  # This fails at once in an outage, whereas a login would wait.
+                keys = list(self._list(cluster, owner).values())
+                account.require_every_hsm()
+            except Failure as failure:
+                self._leftovers[cluster, owner] = str(failure)
+                raise
+            return keys
+
         account = cluster.account(owner)
-        if not self._is_dry_run:
-            account.require_every_hsm()
+        if self._is_dry_run:
+            self.try_to_remove(cluster, owner)
+        else:
+            self._waiter.until_done("Waiting for the temporary keys to be deleted", find_remaining,
+                                    lambda key: self._delete(cluster, owner, key), attempts)
         account.keys = {reference: key for reference, key in account.keys.items() if not self.is_own(key)}
 
-    def remove_all(self, clusters: Sequence[Cluster]) -> None:
+    def remove_all(self, clusters: Sequence[Cluster], may_wait: bool) -> None:
         """Deletes the temporary keys of this run and of earlier runs."""
         self.notice_leftovers(clusters)
         for cluster, owner in list(self._leftovers):
             try:
-                self._waiter.for_hsms("Waiting for the temporary keys to be deleted",
-                                      lambda: self._sweep(cluster, owner))
+                self._sweep(cluster, owner, HSM_ATTEMPTS if may_wait and (cluster, owner) not in self._stuck else 2)
                 del self._leftovers[cluster, owner]
-            except Failure as failure:
-                self._leftovers[cluster, owner] = str(failure)
+            except Failure:
+                self._stuck.add((cluster, owner))
 
     def report_leftovers(self, client_config: Path) -> None:
         for (cluster, owner), reason in self._leftovers.items():

@@ -2,7 +2,8 @@
 
 If the plan has a new clone, this method does the following:
 - Adds a temporary HSM to the source and deletes it, which triggers a backup, unless --backup-id is specified. It copies
-  the backup if the destination is in another Region (backup.py).
+  the backup if the destination is in another Region (backup.py). If the source would have too few HSMs without the
+  temporary HSM, the run keeps or replaces that HSM, and stops.
 - Creates the cluster from the backup, and adds its HSMs (new_cluster.py).
 
 On this host:
@@ -32,10 +33,11 @@ from .between_clusters import TRANSFER_METHODS, ClusterRoute
 from .cluster import Cluster
 from .copying import CopyingSourceCheck
 from .errors import Failure
-from .keys import Key, setting_differences
+from .files import read_possibly_truncated, write_durably
+from .keys import TAG, Key, setting_differences
+from .ledger import CLUSTER
 from .new_cluster import AWS_COMMANDS as CREATION_COMMANDS
 from .plan import PlannedKey
-from .protection import compare_mtls, report_lower_quorum_values, report_missing_mfa
 from .replication import CloneUsers, Replication, verify_replica
 from .report import Level
 from .route import Setup
@@ -73,7 +75,9 @@ class Route(ClusterRoute):
                                         self.options.allow_new_keys, self.temporary)
         source_check.clone = self.destination
         self.source_check = source_check
-        self.backups = Backups(self.source, self.plan, self.options, self.progress, self.aws, self.waiter, self.report)
+        self.backups = Backups(self.source, self.plan, self.options, self.progress, self.ledger, self.aws, self.waiter,
+                               self.report)
+        self._clone_file = self.directory / f"clone-{self.options.mode}.txt"  # "localhsm verify" reads it too.
         if self.creates_cluster:
             self.backup_permission_level = Level.STOP
         self._final_clone_labels: dict[str, str] | None = None
@@ -83,7 +87,8 @@ class Route(ClusterRoute):
         return self.destination.id or "a new clone"
 
     def accepted_options(self) -> Collection[str]:
-        return ("--destination-cluster-id", "--subnet-ids", "--backup-id") if self.plans_new_cluster else ()
+        for_new_cluster = ["--destination-cluster-id", "--subnet-ids", "--backup-id"] if self.plans_new_cluster else []
+        return ["--repair", *for_new_cluster]
 
     def aws_commands(self) -> list[str]:
         return CREATION_COMMANDS + BACKUP_COMMANDS if self.creates_cluster else []
@@ -91,7 +96,7 @@ class Route(ClusterRoute):
     # The preflight
 
     def check_source_cluster(self) -> None:
-        self.backups.check_damaged_record()
+        self.backups.check_record()
         if self.backups.may_have_extra_hsm:
             self.waiter.for_aws("Waiting for the source's HSMs to become ready", 60, self.source.is_idle)
         super().check_source_cluster()
@@ -119,13 +124,24 @@ class Route(ClusterRoute):
             return
         if self.options.backup_id:
             self.backups.check_given_backup()
-        elif not self.plan.extra_hsm_zone:
+            return
+        for reference in self._temporary_keys_that_remain():
+            self.report.finding(Level.STOP, "The clone would inherit these transport keys, which this run can't "
+                                "delete. If another migration is using them, wait until it has finished.", reference)
+        if not self.plan.extra_hsm_zone:
             self.report.finding(Level.STOP, "The runbook can't trigger a backup, because the plan specifies no "
                                 "Availability Zone for the temporary HSM. Specify an existing backup with --backup-id.")
         elif not self.backups.has_started and not self.backups.find_extra_hsm():
             with contextlib.suppress(Failure):
                 hsms = sum(len(cluster.hsms) for cluster in self.aws.list_clusters(self.source.region))
                 self.quotas.check(self.source.region, "HSMs", hsms + 1)
+
+    def _temporary_keys_that_remain(self) -> list[str]:
+        """Returns the references of other directories' temporary keys, and of those whose owners can't log in."""
+        labels = [f"{TAG}-{name}" for name in self.source_check.unlisted_users]
+        return [*(key.reference for account in self.source.accounts() for key in account.keys.values()
+                  if self.plan.looks_temporary(key) and not self.temporary.is_own(key)),
+                *(reference for reference, label in self.source_check.admin_labels.items() if label in labels)]
 
     def require_owner_login(self) -> None:
         if not self.source.find_admin():  # An admin can replicate the keys of other users.
@@ -135,7 +151,7 @@ class Route(ClusterRoute):
 
     def migrate(self) -> None:
         self.remove_temporary_keys()  # A killed run may have left some.
-        if self.options.destination_cluster_id or self.options.backup_id:
+        if self.destination.id or self.options.backup_id:
             self.backups.delete_extra_hsm_of_earlier_run()
         # A clone that an earlier run created may come from the backup for an earlier plan.
         has_old_backup = bool(self.options.backup_id or self.destination.id)
@@ -149,29 +165,46 @@ class Route(ClusterRoute):
         if has_old_backup and not self.destination_check.has_checked_contents and not self.options.dry_run:
             self.destination_check.check_contents(self.saved_keys())  # An old backup restores deleted users and keys.
         self.provide_users()
-        report_missing_mfa(self.source, self.destination, self.plan, self.report)
-        report_lower_quorum_values(self.source, self.destination, self.report, must_match=True)
-        if not self.options.dry_run:
-            compare_mtls(self.source, self.destination, self.report, is_clone=True)
-        replication = Replication(self.source, self.destination, self.source_check, self.temporary, self.results,
-                                  self.waiter, self.options.dry_run)
+        replication = Replication(self.source, self.destination, self.source_check, self.temporary, self.ledger,
+                                  self.results, self.waiter, self.options.dry_run)
         self.for_each_owner(REPLICATION_METHODS, replication.migrate_keys_of)
         self.transfer_keys()
 
     def _provide_cluster(self) -> None:
         """Each step does nothing if an earlier run has completed it."""
         if not self.destination.id:
-            self.new_cluster.create(self.backups.provide())
+            backup_id = self.backups.provide()
+            self.new_cluster.create(backup_id, self.backups.is_usable(self.destination.region, backup_id))
         self.backups.finish()  # The run that created the cluster may have been killed before this step.
         self.new_cluster.await_creation()
         self.add_remaining_hsms()
         self.client_setup.connect()
+        if not self.options.dry_run and self._read_restored_users() is None:
+            write_durably(self._clone_file, "\n".join([self.destination.id, *self.destination.users, ""]))
+        self.ledger.finish(CLUSTER)
+        self.report.note("The clone has the passwords from the time of its backup. If a password has been changed on "
+                         "the source since then, change it on the clone too.")
+
+    def _read_restored_users(self) -> list[str] | None:
+        """Returns the users that came from the backup, or None if this directory didn't create the clone."""
+        cluster_id, *names = read_possibly_truncated(self._clone_file).split("\n")
+        return names if cluster_id == self.destination.id else None
 
     def clean_up(self, has_finished: bool) -> None:
         self.backups.report_extra_hsm()
         super().clean_up(has_finished)
 
     # The final check
+
+    def check_final_state(self) -> None:
+        super().check_final_state()
+        restored = self._read_restored_users()
+        for account in self.destination.accounts():
+            name = account.name
+            if (restored is not None and (name in restored or name in self.plan.users)
+                    and self.source.user(name).role != account.user.role and name not in self.plan.excluded_users):
+                self.report.fail("These users were deleted from the source, but can still log in to the clone that "
+                                 "the runbook created. Delete them from the clone.", name)
 
     def check_unseen_key(self, key: Key, owner: str) -> None:
         try:

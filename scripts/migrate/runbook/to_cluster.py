@@ -27,8 +27,8 @@ from .activation import AWS_COMMANDS as ACTIVATION_COMMANDS
 from .activation import FIRST_ADMIN, CertificateAuthority, activate, choose_first_password, initialize
 from .between_clusters import TRANSFER_METHODS, ClusterRoute
 from .connection import ADMIN
+from .ledger import CLUSTER
 from .new_cluster import AWS_COMMANDS as CREATION_COMMANDS
-from .protection import compare_mtls, report_lower_quorum_values, report_missing_mfa
 from .route import Setup
 
 
@@ -44,7 +44,8 @@ class Route(ClusterRoute):
         return self.destination.id or "a new cluster"
 
     def accepted_options(self) -> Collection[str]:
-        return ("--destination-cluster-id", "--subnet-ids", "--ca-key") if self.plans_new_cluster else ()
+        for_new_cluster = ["--destination-cluster-id", "--subnet-ids", "--ca-key"] if self.plans_new_cluster else []
+        return ["--repair", *for_new_cluster]
 
     def aws_commands(self) -> list[str]:
         return CREATION_COMMANDS + ACTIVATION_COMMANDS if self.creates_cluster else []
@@ -68,9 +69,6 @@ class Route(ClusterRoute):
         if self.destination.is_assumed:
             self._assume_existing_users()
         self.provide_users()
-        report_missing_mfa(self.source, self.destination, self.plan, self.report)
-        compare_mtls(self.source, self.destination, self.report, is_clone=False)
-        report_lower_quorum_values(self.source, self.destination, self.report, must_match=False)
         self.transfer_keys()
 
     def _provide_cluster(self) -> None:
@@ -80,12 +78,14 @@ class Route(ClusterRoute):
         self.new_cluster.await_creation()
         self.new_cluster.add_hsms(1)  # An uninitialized cluster can have only one HSM.
         self.client_setup.ca_cert = self.authority.provide(self.destination)
+        self.authority.save_identity_certificates(self.destination)
         initialize(self.destination, self.authority, self.aws, self.waiter)
         self.client_setup.connect()
         activate(self.destination, self.users, self.waiter)
         self.add_remaining_hsms()
         if not self.options.dry_run:
             self.client_setup.connect()
+        self.ledger.finish(CLUSTER)
 
     def _assume_existing_users(self) -> None:
         """Lets a dry run continue with a destination that it can't list."""

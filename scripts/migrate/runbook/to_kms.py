@@ -17,32 +17,42 @@ On the source, for each import:
     key wrap                    Exports the key, encrypted so that only KMS can decrypt it.
     key delete                  Deletes the temporary key, and any that an earlier run left (temporary.py).
 
-The runbook never deletes or disables a KMS key.
+The runbook never deletes or disables a KMS key. It imports only into KMS keys that this directory created or that
+--adopt names. It doesn't change when material expires, and restores deleted material only if --repair names the key.
 """
 
 from __future__ import annotations
 
 import base64
+import dataclasses
+import re
 import textwrap
-from typing import Sequence
+from typing import Collection, Sequence
 
 from .copying import CopyingRoute
 from .der import public_key_der
-from .errors import Failure
+from .errors import Failure, NotSent
+from .gate import Precondition
 from .keys import Key
 from .kms_keys import KmsKey, KmsKeys, has_code, is_throttled, read_kms_key
+from .ledger import key_item
 from .preflight import check_read_permission
 from .report import Level
 from .results import EARLIER_RUN, EARLIER_SECOND_IMPORT, MIGRATED, PENDING, PUBLIC_KEY, SECOND_IMPORT, Row
 from .route import Setup
+from .state import SavedKeys
 from .temporary import TemporaryKey
 from .values import Json
 from .wrapping import OAEP, check_wrappable, describe_transport_key
 
+EARLIER_PROOFS = {SECOND_IMPORT: EARLIER_SECOND_IMPORT}
+IMPORTED = "imported"  # A saved record of the KMS keys that have received their material.
+
 
 def is_temporary(failure: Failure) -> bool:
     """KMS is eventually consistent, so a new key or its new material may not be visible yet."""
-    return has_code(failure, "NotFoundException", "KMSInvalidStateException", "ThrottlingException")
+    return isinstance(failure, NotSent) or has_code(failure, "NotFoundException", "KMSInvalidStateException",
+                                                    "ThrottlingException")
 
 
 def decode(text: str, error_message: str) -> bytes:
@@ -58,23 +68,46 @@ class Route(CopyingRoute):
     def __init__(self, setup: Setup) -> None:
         super().__init__(setup)
         self._region = self.plan.destination.region
-        self._kms_keys = KmsKeys(self.plan, self.aws, self.progress, self.waiter, self.report)
+        self._kms_keys = KmsKeys(self.plan, self.aws, self.progress, self.ledger, self.waiter, self.report)
+        self._policy_options: list[str] = []
+        self._imported = {*self.progress.lines(IMPORTED),  # Earlier releases recorded only verified imports.
+                          *(saved.new_reference for saved in self.saved_keys().by_reference.values() if saved.proof)}
 
     def destination_name(self) -> str:
         return "AWS KMS"
+
+    def destination_id(self) -> str:
+        return f"kms-{self._region}"
+
+    def saved_keys(self) -> SavedKeys:
+        return self._kms_keys.saved
+
+    def accepted_options(self) -> Collection[str]:
+        return "--key-policy", "--repair"
 
     def collect_options(self) -> list[str]:
         return ["--kms", self._region]
 
     def aws_commands(self) -> list[str]:
         return ["kms create-key --origin EXTERNAL --key-spec RSA_2048 --key-usage SIGN_VERIFY --description TEXT "
-                "--tags TagKey=KEY,TagValue=VALUE",
+                "--tags TagKey=KEY,TagValue=VALUE --policy JSON",
                 "kms get-parameters-for-import --key-id ID --wrapping-algorithm RSAES_OAEP_SHA_256 "
                 "--wrapping-key-spec RSA_2048",
                 "kms import-key-material --key-id ID --encrypted-key-material DATA --import-token DATA "
-                "--expiration-model KEY_MATERIAL_DOES_NOT_EXPIRE",
+                "--expiration-model KEY_MATERIAL_EXPIRES --valid-to 2030-01-01T00:00:00Z",
                 "kms get-public-key --key-id ID",
                 "kms list-resource-tags --key-id ID"]
+
+    def check_planned_work(self) -> None:
+        super().check_planned_work()
+        try:
+            if self.options.key_policy:
+                policy = Json.load(self.options.key_policy)
+                if not policy["Statement"].is_set:
+                    raise Failure("The policy has no 'Statement' element.")
+                self._policy_options = ["--policy", re.sub(r"\n *", "", policy.dump())]
+        except Failure as failure:
+            self.report.finding(Level.STOP, f"Can't use the key policy that you passed to --key-policy. {failure}")
 
     def check_permissions(self) -> None:
         check_read_permission(self.aws, self._region, ["kms", "list-keys", "--max-items", "1"], "kms:ListKeys",
@@ -97,31 +130,58 @@ class Route(CopyingRoute):
 
     def _migrate_key(self, row: Row) -> None:
         private_key = self.plan.keys[row.reference].private_key
-        if self._keep_earlier_import(row, private_key or row.reference):
+        drift, finished = self.source_check.drift.get(row.reference), self.ledger.finished(key_item(row.reference))
+        if finished and not (drift and drift.is_another_key):
+            # KMS has only the key material, so an import stays valid if the source key is deleted or edited.
+            row.new_reference = finished.new_reference
+            row.proof = EARLIER_RUN if drift else EARLIER_PROOFS.get(finished.proof, finished.proof)
+            self._check_finished_key(row, drift.message if drift else "")
             return
-        try:
-            key = self.source_check.require_as_planned(row.reference)
-            if not private_key:  # A public key has no KMS key of its own: see _follow_private_key.
-                self._import_and_verify(row, key)
-        except Failure as failure:
-            self.results.fail(row, str(failure))
+        key = self.source_check.require_as_planned(row.reference)
+        if not private_key:  # A public key has no KMS key of its own: see _follow_private_key.
+            self._import_and_verify(row, key)
 
-    def _keep_earlier_import(self, row: Row, imported_reference: str) -> bool:
-        """KMS has only the key material, so a verified import stays valid if the source key is deleted or edited."""
-        drift = self.source_check.drift.get(row.reference)
-        kms_key = self._kms_keys.by_reference.get(imported_reference)
-        if not drift or not (drift.is_deleted or drift.changed) or drift.is_another_key:
-            return False
-        if not kms_key or kms_key.state != "Enabled" or not self._kms_keys.saved.was_verified(imported_reference,
-                                                                                              kms_key.arn):
-            return False
-        row.new_reference, row.proof = kms_key.arn, EARLIER_RUN
-        self.results.succeed(row, drift.message)
-        return True
+    def _check_finished_key(self, row: Row, detail: str) -> None:
+        try:
+            state = self._kms_keys.describe(row.new_reference).state
+        except Failure as failure:
+            if not has_code(failure, "NotFoundException"):
+                raise
+            state = "Deleted"
+        if state == "Enabled":
+            self.results.succeed(row, detail)
+        else:
+            self._fail_unusable_import(row, state)
+
+    def _fail_unusable_import(self, row: Row, state: str) -> None:
+        self.results.fail_finished(row, f"The key was imported, but the resulting KMS key {row.new_reference} is now "
+                                   f"in the {state} state.")
 
     def _import_and_verify(self, row: Row, key: Key) -> None:
-        kms_key = self._kms_keys.by_reference.get(key.reference) or self._create_kms_key(key)
+        kms_key = self._kms_keys.by_reference.get(key.reference)
+        if kms_key and not self.ledger.owns(kms_key.arn):
+            if self.options.allow_duplicates:
+                kms_key = None
+            elif kms_key.state != "Enabled" or key.key_class == "secret-key":  # Verifying it would need an import.
+                raise Failure(f"The description or tags of KMS key {kms_key.arn} name this key, but this directory "
+                              "didn't create that KMS key. If it is yours, check its key policy, and pass --adopt "
+                              f"{kms_key.arn}. To create a separate KMS key instead, pass --allow-duplicates.")
+        kms_key = kms_key or self._create_kms_key(key)
         row.new_reference = kms_key.arn
+        if kms_key.state == "PendingImport" and kms_key.arn in self._imported and (
+                key_item(key.reference) not in self.options.repairs):
+            self._fail_unusable_import(row, kms_key.state)  # Someone has deleted the material.
+            return
+        if self.ledger.owns(kms_key.arn):
+            self._kms_keys.add(key.reference, kms_key)
+        try:
+            row.proof = self._verify(key, self._provide_material(key, kms_key))
+        except Failure as failure:
+            self.results.fail(row, str(failure))
+        else:
+            self.results.succeed(row)
+
+    def _provide_material(self, key: Key, kms_key: KmsKey) -> KmsKey:
         if kms_key.state not in ("Enabled", "PendingImport"):
             raise Failure(f"The destination KMS key {kms_key.arn} is in the {kms_key.state} state. Enable that key, "
                           "and run the same command again.")
@@ -132,30 +192,34 @@ class Route(CopyingRoute):
                 self.report.note("These KMS keys may have no key material. Run the same command again, or schedule "
                                  "their deletion.", f"{kms_key.arn}, for key {key}")
                 raise
-        row.proof = self._verify(key, kms_key)
-        self._kms_keys.saved.save(key.reference, kms_key.arn, row.proof)
-        self.results.succeed(row)
+        self.progress.append(IMPORTED, kms_key.arn)
+        return dataclasses.replace(kms_key, state="Enabled")
 
     def _create_kms_key(self, key: Key) -> KmsKey:
         check_wrappable(self.source, key)
         planned = self.plan.keys[key.reference]
         words = ["kms", "create-key", "--origin", "EXTERNAL", "--key-spec", planned.kms_spec, "--key-usage",
-                 planned.kms_usage, *self._kms_keys.identifying_options(key)]
+                 planned.kms_usage, *self._kms_keys.identifying_options(key), *self._policy_options]
+        only_if = self.source.account(key.owner).key_is_unchanged(key, key_item(key.reference))
         # A throttled request creates no key. After any other error, the next run looks for the key first.
-        response = self.waiter.retry(lambda: self.aws.change(self._region, *words), is_throttled)
+        response = self.waiter.retry(lambda: self.aws.change(self._region, *words, only_if=only_if), is_throttled)
         arn = read_kms_key(response).arn if response is not None else "NEW-KEY-ARN"
-        kms_key = KmsKey(arn, "PendingImport", planned.kms_spec, planned.kms_usage)
-        self._kms_keys.add(key.reference, kms_key)
-        return kms_key
+        return KmsKey(arn, "PendingImport", planned.kms_spec, planned.kms_usage)
 
-    def _change_kms(self, *words: str) -> Json | None:
-        return self.waiter.retry(lambda: self.aws.change(self._region, *words), is_temporary)
+    def _change_kms(self, key: Key, kms_key: KmsKey, *words: str) -> Json | None:
+        def holds() -> bool:
+            current = self._kms_keys.describe(kms_key.arn)
+            return (current.state, current.valid_to) == (kms_key.state, kms_key.valid_to)
+
+        only_if = Precondition(key_item(key.reference), f"KMS key {kms_key.arn} is in the {kms_key.state} state, and "
+                               "its expiration time is unchanged.", holds)
+        return self.waiter.retry(lambda: self.aws.change(self._region, *words, only_if=only_if), is_temporary)
 
     def _import_material(self, key: Key, kms_key: KmsKey) -> None:
         """Uses a new import token and wrapping key each time, as AWS's guide requires."""
         is_secret = key.key_class == "secret-key"
         algorithm = "RSAES_OAEP_SHA_256" if is_secret else "RSA_AES_KEY_WRAP_SHA_256"
-        parameters = self._change_kms("kms", "get-parameters-for-import", "--key-id", kms_key.arn,
+        parameters = self._change_kms(key, kms_key, "kms", "get-parameters-for-import", "--key-id", kms_key.arn,
                                       "--wrapping-algorithm", algorithm,
                                       "--wrapping-key-spec", f"RSA_{self.options.rsa_bits}")
         token, pem, wrapped = (self.host.scratch / name for name in ("import-token", "kms.pem", "wrapped"))
@@ -167,14 +231,16 @@ class Route(CopyingRoute):
         data = self._wrap(key, self.temporary.import_wrapping_key(self.source, key.owner, pem),
                           "rsa-oaep" if is_secret else "rsa-aes")
         wrapped.write_bytes(decode(data, "The wrapped key from cloudhsm-cli is not valid base64."))
-        self._change_kms("kms", "import-key-material", "--key-id", kms_key.arn,
+        expiration = (["KEY_MATERIAL_EXPIRES", "--valid-to", kms_key.valid_to] if kms_key.valid_to else
+                      ["KEY_MATERIAL_DOES_NOT_EXPIRE"])
+        self._change_kms(key, kms_key, "kms", "import-key-material", "--key-id", kms_key.arn,
                          "--encrypted-key-material", f"fileb://{wrapped}", "--import-token", f"fileb://{token}",
-                         "--expiration-model", "KEY_MATERIAL_DOES_NOT_EXPIRE")
+                         "--expiration-model", *expiration)
 
     def _wrap(self, key: Key, wrapping_key: TemporaryKey, mechanism: str) -> str:
         """Wraps the key, and deletes the wrapping key right away. After a signal, clean_up deletes it instead."""
         try:
-            data = self.wrapper.wrap(key, wrapping_key, [mechanism, *OAEP],
+            data = self.wrapper.wrap(key, key, wrapping_key, [mechanism, *OAEP],
                                      describe_transport_key(wrapping_key, f"AWS KMS in {self._region}"))
         except Failure:
             self.temporary.try_to_remove(self.source, key.owner)
@@ -190,9 +256,6 @@ class Route(CopyingRoute):
                               "any application or encrypted data depends on that KMS key. If nothing does, schedule "
                               "the KMS key for deletion. The next run will then create a new KMS key.")
             return PUBLIC_KEY
-        if (kms_key.state == "Enabled" and key.needs_approval
-                and self._kms_keys.saved.was_verified(key.reference, kms_key.arn)):
-            return EARLIER_SECOND_IMPORT  # Another import would require new approvals.
         # KMS has no check value for a secret key. It rejects a second import of different material, so import it again.
         self._import_material(key, kms_key)
         return SECOND_IMPORT
@@ -222,21 +285,32 @@ class Route(CopyingRoute):
         assert self.inventory
         path = self.inventory.directory / self.source.side / "kms-keys.json"
         if not path.is_file():
-            return  # The missing file has already been reported as an incomplete inventory.
+            self.inventory.report_gap(self.source, "The 'collect' script didn't save the list of KMS keys.")
+            return
         kms_keys = [read_kms_key(entry) for entry in Json.load(path)["kms-keys"]["keys"].array()]
-        self._check_still_enabled(kms_keys)
+        self._check_imports(kms_keys)
         self._check_earlier_imports(kms_keys)
 
-    def _check_still_enabled(self, kms_keys: Sequence[KmsKey]) -> None:
-        states = {kms_key.arn: kms_key.state for kms_key in kms_keys}
+    def _check_imports(self, kms_keys: Sequence[KmsKey]) -> None:
+        by_arn = {kms_key.arn: kms_key for kms_key in kms_keys}
         for row in self.results.having(MIGRATED):
-            state = states.get(row.new_reference)
-            if state is None:
+            kms_key = by_arn.get(row.new_reference)
+            if not kms_key:
                 self.results.fail(row, "The key was imported, but the final inventory is missing the KMS key "
                                   f"{row.new_reference}.")
-            elif state != "Enabled":
-                self.results.fail(row, f"The key was imported, but the resulting KMS key {row.new_reference} is now in "
-                                  f"the {state} state.")
+            elif kms_key.state != "Enabled":
+                self._fail_unusable_import(row, kms_key.state)
+            elif kms_key.valid_to:
+                self.results.fail(row, f"The material of KMS key {kms_key.arn} expires, but the source key doesn't. "
+                                  "The runbook doesn't change an expiration time.")
+        for kms_key in kms_keys:
+            reference = self._kms_keys.original_of(kms_key)
+            ours = self._kms_keys.by_reference.get(reference)
+            if (ours and self.ledger.owns(ours.arn) and kms_key.arn != ours.arn and kms_key.state == "Enabled"
+                    and kms_key.spec == ours.spec and not self.options.allow_duplicates):
+                self.report.fail("Someone else has also imported these keys into AWS KMS. Agree on which KMS key to "
+                                 "keep, and schedule the deletion of the other. To keep both, pass --allow-duplicates.",
+                                 f"{self.plan.keys[reference].key}: {ours.arn} and {kms_key.arn}")
 
     def _check_earlier_imports(self, kms_keys: Sequence[KmsKey]) -> None:
         """Reports unusable KMS keys that earlier plans created for keys that can no longer be migrated."""

@@ -8,10 +8,12 @@ from typing import Sequence
 from .answers import created_key
 from .cluster import Cluster
 from .connection import CRYPTO_USER
-from .errors import Failure, Throttled
+from .errors import Failure, NotSent, Throttled
+from .gate import Precondition
 from .keys import FLAGS, INCONSISTENT, Key, setting_differences
+from .ledger import Ledger, key_item
 from .recognition import FINAL_ATTRIBUTES, Recognizer, keep_copy_of_deleted_key, list_identifies, with_final_attributes
-from .replicas import await_synchronization, key_on_every_hsm, refresh_from_every_hsm
+from .replicas import await_synchronization, copy_differences, key_on_every_hsm, refresh_from_every_hsm
 from .results import CHECK_VALUE, EARLIER_WITNESS, PENDING, PUBLIC_KEY, SIGNATURE, WITNESS, Results, Row
 from .signatures import SignatureTest
 from .source_checks import SourceCheck
@@ -65,13 +67,15 @@ class Transfer:
     temporary: TemporaryKeys
     signature_test: SignatureTest
     saved: SavedKeys
+    ledger: Ledger
     results: Results
     waiter: Waiter
     dry_run: bool
 
     def __post_init__(self) -> None:
         self._account = self.destination.account(self.owner)
-        self._recognizer = Recognizer(self._account, self._original, self.transport, self.saved, self.results)
+        self._recognizer = Recognizer(self._account, self._original, self.transport, self.saved, self.ledger,
+                                      self.results)
         self._import_commands: dict[str, list[str]] = {}  # Kept for a retry, which then needs no new approval.
         self._errors: dict[str, Failure] = {}  # The changes that failed, but may have taken effect, by reference.
 
@@ -79,6 +83,7 @@ class Transfer:
         self._account.check_login()
         self._await_synchronization()
         self.results.each(self.rows, self._keep_copy_of_deleted_key)
+        self.results.each(self.rows, self._check_finished_key)
         self.results.each(self.rows, self._check_before_copying)
         self._recognizer.recognize(self.rows, self.temporary.is_own)
         self._copy_keys()
@@ -86,9 +91,6 @@ class Transfer:
             self._await_synchronization()
             self.results.each(self.rows, self._verify, percent=30)
         for flag, value in FINAL_ATTRIBUTES.items():
-            # Check before each attribute, because repairing one conflict between the HSMs can reveal another.
-            if not self.dry_run:
-                self.results.each(self.rows, self._check_before_locking)
             self._set_final_attribute(flag, value)
         if not self.dry_run:
             self.results.each(self.rows, self._compare_settings)
@@ -107,6 +109,24 @@ class Transfer:
         if saved and saved.proof:
             keep_copy_of_deleted_key(row, self._account.keys.get(saved.new_reference), self.source_check, self.results)
 
+    def _check_finished_key(self, row: Row) -> None:
+        """Compares a finished key with its copy, without exporting or using either."""
+        finished = self.ledger.finished(key_item(row.reference))
+        if not finished:
+            return
+        original, copy = self._original(row), self._account.keys.get(finished.new_reference)
+        if not copy:
+            self.results.fail_finished(row, f"The migrated key {finished.new_reference} no longer exists on the "
+                                       "destination.")
+            return
+        row.new_reference, row.proof = copy.reference, EARLIER_WITNESS if finished.proof == WITNESS else finished.proof
+        different = copy_differences(original, copy)
+        if different:
+            self.results.fail_finished(row, f"The migrated key {copy.reference} now differs from the original "
+                                       f"({listing(different)}).")
+        else:
+            self.results.succeed(row)
+
     def _check_before_copying(self, row: Row) -> None:
         # Don't copy a key until every user that it is shared with exists. Sharing it later could require approvals.
         for name in self._original(row).shared_users:
@@ -121,8 +141,8 @@ class Transfer:
     def _copy_keys(self) -> None:
         """Creates the copies.
 
-        A failed command may still have created its key. The command is therefore repeated only if it was throttled,
-        and a new key list shows no copy.
+        A failed command may still have created its key. The command is therefore repeated only if it was throttled or
+        not sent, and a new key list shows no copy.
         """
         for attempt, seconds in enumerate(BACKOFF_SECONDS, 1):
             self._errors = {}
@@ -138,7 +158,7 @@ class Transfer:
                 may_retry = False  # Without a complete list, a retry could create a duplicate.
             for row in self.rows:
                 error = self._errors.get(row.reference)
-                if error and not row.new_reference and not (may_retry and isinstance(error, Throttled)):
+                if error and not row.new_reference and not (may_retry and isinstance(error, (Throttled, NotSent))):
                     self.results.give_up(row, f"Can't create the key on the destination. {error}")
 
     def _copy(self, row: Row) -> None:
@@ -150,7 +170,8 @@ class Transfer:
         if row.reference not in self._import_commands:
             self._import_commands[row.reference] = self.transport.export(original) + creation_options(original)
         try:
-            response = self._account.change(*self._import_commands[row.reference], retry=False)
+            response = self._account.change(*self._import_commands[row.reference], retry=False,
+                                            only_if=self._has_no_new_namesake(original))
             row.new_reference = created_key(response)
         except Failure as failure:
             self._errors[row.reference] = failure
@@ -159,6 +180,15 @@ class Transfer:
         self.saved.save(row.reference, row.new_reference)
         if self.dry_run:
             self._assume_copy(row, original)
+
+    def _has_no_new_namesake(self, original: Key) -> Precondition:
+        """A key that has appeared since the last list might be a copy that someone else has created."""
+        def holds() -> bool:
+            return all(reference in self._account.keys or self.ledger.owns(reference)
+                       for reference in self._account.find_keys(f"attr.label={original.label}"))
+
+        return Precondition(key_item(original.reference),
+                            f"Nobody else has added a key with the label of key {original} to the destination.", holds)
 
     def _assume_copy(self, row: Row, original: Key) -> None:
         """Lets a dry run continue with the key that the printed command would create."""
@@ -206,47 +236,42 @@ class Transfer:
 
     def _set_final_attribute(self, flag: str, value: bool) -> None:
         """Repeats the change until every HSM shows it, because nothing can be changed after modifiable=false."""
+        def find_pending() -> list[Row]:
+            if not self.dry_run:
+                refresh_from_every_hsm(self._account)
+            return self._lacking(flag, value)
+
         setting = f"{flag}={str(value).lower()}"
         self._errors = {}
-        unfinished = self._lacking(self.rows, flag, value)
-        has_changed = False
-
-        def check_and_set() -> None:
-            nonlocal unfinished, has_changed
-            if has_changed:
-                refresh_from_every_hsm(self._account)
-                unfinished = self._lacking(unfinished, flag, value)
-            if unfinished:
-                has_changed = True
-                self.results.each(unfinished, lambda row: self._set_flag(row, flag, value))
-                raise Failure(f"On some HSMs, key {unfinished[0].new_reference} doesn't have the attribute {setting} "
-                              "yet.")
-
         try:
-            self.waiter.for_hsms(f"Waiting for every HSM to set the attribute {setting} on the migrated keys",
-                                 check_and_set)
+            if self._lacking(flag, value):
+                self.waiter.until_done(
+                    f"Waiting for every HSM to set the attribute {setting} on the migrated keys", find_pending,
+                    lambda row: self.results.each([row], lambda _: self._set_flag(row, flag, value)))
         except Failure as failure:
-            for row in unfinished:
+            for row in self._lacking(flag, value):
                 self.results.give_up(row, f"The migrated key {row.new_reference} was verified, but the runbook "
                                      f"couldn't confirm the attribute {setting} on every HSM. {failure} Run the same "
                                      "command again.")
 
-    def _lacking(self, rows: Sequence[Row], flag: str, value: bool) -> list[Row]:
+    def _lacking(self, flag: str, value: bool) -> list[Row]:
         """Returns the pending keys whose copies still need to have 'flag' set to 'value'."""
         copies = self._account.keys
-        return [row for row in rows if row.result == PENDING and self._original(row).settings[flag] is value
+        return [row for row in self.rows if row.result == PENDING and self._original(row).settings[flag] is value
                 and (row.new_reference not in copies or copies[row.new_reference].settings[flag] is not value)]
 
     def _set_flag(self, row: Row, flag: str, value: bool) -> None:
+        self._check_before_locking(row)  # Repairing one conflict between the HSMs can reveal another.
         copy, error = key_on_every_hsm(self._account, row.new_reference), self._errors.pop(row.reference, None)
         if error and copy.settings[flag] != INCONSISTENT:  # Every HSM rejected the last attempt.
             raise Failure(f"Can't set the '{flag}' attribute on the migrated key {copy.reference}. {error}")
         words = ["key", "set-attribute", "--filter", copy.filter, "--name", flag, "--value", str(value).lower()]
+        only_if = self._account.key_is_unchanged(copy, key_item(row.reference))
         try:
             if flag == "trusted":
-                self.destination.admin().change(*words)
+                self.destination.admin().change(*words, only_if=only_if)
             else:
-                self.wrapper.manage(self.destination, copy, words)
+                self.wrapper.manage(self.destination, copy, words, only_if)
         except Failure as failure:
             self._errors[row.reference] = failure
 

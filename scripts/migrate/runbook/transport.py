@@ -14,6 +14,7 @@ from typing import Callable, Generic, TypeVar
 from .cluster import Cluster
 from .errors import Failure
 from .keys import Key
+from .ledger import key_item
 from .temporary import TemporaryKey, TemporaryKeys
 from .wrapping import OAEP, Wrapper, check_wrappable, describe_transport_key, wrapped_data
 
@@ -63,7 +64,8 @@ class Transport:
             "--public-exponent", "65537", "--private-attributes", "unwrap=true", "extractable=false"])
         pem = self._scratch / "transport.pem"
         self._destination.account(self._owner).change("key", "generate-file", "--encoding", "pem", "--path", str(pem),
-                                                      "--filter", public.filter)
+                                                      "--filter", public.filter,
+                                                      only_if=self._temporary.still_exists(public))
         return {self._source: self._temporary.import_wrapping_key(self._source, self._owner, pem),
                 self._destination: private}
 
@@ -73,7 +75,9 @@ class Transport:
             "key", "generate-symmetric", "aes", "--key-length-bytes", "32", "--attributes", "wrap=true"])
         response = self._source.account(self._owner).change(
             "key", "wrap", *RSA_AES, "--payload-filter", original.filter,
-            "--wrapping-filter", transport[self._source].filter)
+            "--wrapping-filter", transport[self._source].filter,
+            only_if=self._temporary.still_exists(original).along_with(
+                self._temporary.still_exists(transport[self._source])))
         copy = self._temporary.create(self._destination, self._owner, [
             "key", "unwrap", *RSA_AES, f"--data={wrapped_data(response, original.reference)}",
             "--key-type-class", "aes", "--filter", transport[self._destination].filter,
@@ -86,32 +90,35 @@ class Transport:
         return describe_transport_key(self._transport_keys.get()[self._source],
                                       f"{self._destination.id} in {self._destination.region}", role)
 
-    def witness(self, cluster: Cluster, key: Key) -> str:
+    def witness(self, cluster: Cluster, key: Key, original: Key) -> str:
         """Wraps a secret key of either cluster with the witness key. The result is cached to save approvals."""
         if (cluster, key.reference) not in self._witnessed:
             witness_key = self._witness_keys.get()[cluster]
             details = [f"Wrapping key: {witness_key.reference}. This is a temporary AES key that exists on both "
                        "clusters.",
                        *self._describe_transport_key("The temporary AES key was protected in transit by this RSA key")]
-            self._witnessed[cluster, key.reference] = self._wrapper.wrap(key, witness_key, AES_ZERO_PAD, details)
+            self._witnessed[cluster, key.reference] = self._wrapper.wrap(key, original, witness_key, AES_ZERO_PAD,
+                                                                         details)
         return self._witnessed[cluster, key.reference]
 
     def have_same_material(self, original: Key, copy: Key) -> bool:
-        return self.witness(self._source, original) == self.witness(self._destination, copy)
+        return self.witness(self._source, original, original) == self.witness(self._destination, copy, original)
 
     def export(self, key: Key) -> list[str]:
         """Exports a key from the source. Returns the beginning of the command that creates it on the destination."""
         if key.key_class == "public-key":
             path = str(self._scratch / f"{key.reference}.pem")
-            self._source.account(self._owner).change("key", "generate-file", "--encoding", "pem", "--path", path,
-                                                     "--filter", key.filter)
+            owner = self._source.account(self._owner)
+            owner.change("key", "generate-file", "--encoding", "pem", "--path", path, "--filter", key.filter,
+                         only_if=owner.key_is_unchanged(key, key_item(key.reference)))
             return ["key", "import", "pem", "--path", path]
         check_wrappable(self._source, key)
         if key.key_type == "generic-secret":
             # Verification needs this wrap anyway, and one wrap needs fewer approvals than two.
-            data = self.witness(self._source, key)
+            data = self.witness(self._source, key, key)
             return ["key", "unwrap", *AES_ZERO_PAD, f"--data={data}",
                     "--filter", self._witness_keys.get()[self._destination].filter]
         transport = self._transport_keys.get()
-        data = self._wrapper.wrap(key, transport[self._source], RSA_AES, self._describe_transport_key("Wrapping key"))
+        data = self._wrapper.wrap(key, key, transport[self._source], RSA_AES,
+                                  self._describe_transport_key("Wrapping key"))
         return ["key", "unwrap", *RSA_AES, f"--data={data}", "--filter", transport[self._destination].filter]

@@ -13,6 +13,8 @@ from .client import Client
 from .cluster import Cluster
 from .connection import ADMIN
 from .errors import Failure
+from .gate import Precondition
+from .ledger import Ledger
 from .password_commands import PasswordCommands
 from .plan import Plan, PlannedUser
 from .report import Report
@@ -20,10 +22,10 @@ from .session import is_plain
 from .signing import Signer
 from .state import Progress
 from .terminal import has_terminal
-from .text import listing, shell_command
+from .text import shell_command
 from .waiting import Waiter
 
-CREATE, REGISTER = "create", "register"
+CREATE, REGISTER = "user", "signing-key"  # The two steps, named like their items in the ledger.
 
 
 def user_options(user: PlannedUser) -> list[str]:
@@ -40,6 +42,7 @@ class Users:
     approvals: Approvals
     signer: Signer
     progress: Progress
+    ledger: Ledger
     waiter: Waiter
     report: Report
     scratch: Path
@@ -58,14 +61,20 @@ class Users:
         return (planned is not None and planned.method in ("create", "replicate", "restore")
                 and name not in self.plan.excluded_users and not (user.is_on_every_hsm and user.role == planned.role))
 
+    def needs_creation(self, name: str) -> bool:
+        return self.is_missing(name) and not self.ledger.finished(f"{CREATE}:{name}")
+
     def was_started_earlier(self, name: str) -> bool:
         """Returns true if an earlier run tried to change the user. This run then repeats that change."""
         return self.progress.exists(f"user-{name}")
 
-    def _needs_registration(self, name: str) -> bool:
+    def _lacks_registration(self, name: str) -> bool:
         user = self.destination.user(name)
         return (self.source.user(name).is_registered and user.is_on_every_hsm and not user.is_registered
                 and self.plan.users[name].method not in ("stays", "undecided"))
+
+    def _needs_registration(self, name: str) -> bool:
+        return self._lacks_registration(name) and not self.ledger.finished(f"{REGISTER}:{name}")
 
     def check_can_add(self, user: PlannedUser) -> None:
         """Fails for the problems that can be detected even before the destination exists."""
@@ -94,30 +103,48 @@ class Users:
 
     # Changes
 
-    def run_with_new_password(self, admin: Account | None, words: Sequence[str], password: str) -> None:
+    def run_with_new_password(self, admin: Account | None, words: Sequence[str], password: str,
+                              only_if: Precondition) -> None:
         """Runs a command that sets a password on the destination."""
         run_as([admin] if admin else [],
-               lambda logins: self.password_commands.run(self.destination.selector, logins, words, password))
+               lambda logins: self.password_commands.run(self.destination.selector, logins, words, password, only_if))
 
-    def add(self, user: PlannedUser) -> None:
+    def _is_still_needed(self, step: str, user: PlannedUser) -> Precondition:
+        def holds() -> bool:
+            self.source.list_users()
+            self.destination.list_users()
+            if step == REGISTER:
+                return self._needs_registration(user.name)
+            self.source.account(user.name).repeat_login()  # Don't set a password that has just been replaced.
+            self.check_can_add(user)
+            return self.needs_creation(user.name)
+
+        def save_intent() -> None:
+            self._attempted.add((step, user.name))
+            self.progress.save(f"user-{user.name}", step)
+
+        subject = f"user {user.name}" if step == CREATE else f"a signing key for user {user.name}"
+        return Precondition(f"{step}:{user.name}", f"The source has {subject}, but the destination doesn't.", holds,
+                            save_intent)
+
+    def add(self, user: PlannedUser, only_if: Precondition) -> None:
         admin, words = self.destination.admin(), ["user", "create", *user_options(user)]
         if self.quorum > 1:
             command = shell_command(["cloudhsm-cli", *words, *self.destination.selector])
             words += ["--approval", self.approvals.obtain(
                 admin, self.destination.accounts(ADMIN), self.quorum,
                 purpose=f"Quorum approval is required to create user {user.name} on the destination.",
-                details=[f"Command: {command}"], token_options=["--service", "user"])]
-        self.run_with_new_password(admin, words, self.destination.passwords[user.name, user.role])
+                details=[f"Command: {command}"], token_options=["--service", "user"], only_if=only_if)]
+        self.run_with_new_password(admin, words, self.destination.passwords[user.name, user.role], only_if)
 
     def _create(self, user: PlannedUser) -> None:
         self.check_can_add(user)
         self.destination.admin()
-        self._begin(CREATE, user)
         if self.dry_run:
             self.destination.assume_user(user.name, user.role)
         else:
             self.destination.account(user.name).forget_rejection()
-        self.add(user)
+        self.add(user, self._is_still_needed(CREATE, user))
 
     def _register(self, user: PlannedUser) -> None:
         account, key = self.destination.account(user.name), self.signer.usable_key(self.destination.id, user.name)
@@ -125,55 +152,51 @@ class Users:
         if not self.client.capabilities.has_sessions:
             raise Failure("Registering a signing key requires an interactive cloudhsm-cli session. "
                           f"{self.client.capabilities.session_problem}")
-        self._begin(REGISTER, user)
+        only_if = self._is_still_needed(REGISTER, user)
         token, public_key = self.scratch / "registration.json", self.scratch / "user.pub"
-        account.change("quorum", "token-sign", "generate", "--service", "registration", "--token", str(token))
+        account.change("quorum", "token-sign", "generate", "--service", "registration", "--token", str(token),
+                       only_if=only_if)
         if self.dry_run:
             self.destination.users[user.name] = dataclasses.replace(account.user, is_registered=True)
         else:
             public_key.write_text(self.signer.public_key(key))
             self.signer.sign_token_file(token, key)
         account.change("user", "change-quorum", "token-sign", "register", "--public-key", str(public_key),
-                       "--signed-token", str(token))
+                       "--signed-token", str(token), only_if=only_if)
 
-    def _begin(self, step: str, user: PlannedUser) -> None:
-        self._attempted.add((step, user.name))
-        self.progress.save(f"user-{user.name}", step)
-
-    def _check_and_change(self, step: str, is_needed: Callable[[str], bool],
-                          change: Callable[[PlannedUser], None]) -> None:
-        """Makes the needed changes. Raises Failure after any change, so that the caller retries and confirms it."""
-        if not self.dry_run:
-            self.destination.require_every_hsm()
-            self.destination.list_users()
-        changed = []
-        for name, user in self.plan.users.items():
+    def _run_step(self, step: str, is_needed: Callable[[str], bool], change: Callable[[PlannedUser], None]) -> None:
+        def find_pending() -> list[PlannedUser]:
+            if not self.dry_run:
+                self.destination.require_every_hsm()
+                self.destination.list_users()
             # A change is repeated only if it reached some HSMs and missed others.
-            if not is_needed(name) or (step, name) in self.problems and not self.destination.user(name).has_conflicts:
-                continue
+            return [user for name, user in self.plan.users.items() if is_needed(name) and (
+                (step, name) not in self.problems
+                or (step, name) in self._attempted and self.destination.user(name).has_conflicts)]
+
+        def attempt(user: PlannedUser) -> None:
             try:
                 change(user)
-                self.problems[step, name] = ("The command reported success, but the change doesn't appear in the "
-                                             "destination's 'user list' output.")
+                self.problems[step, user.name] = ("The command reported success, but the change doesn't appear in the "
+                                                  "destination's 'user list' output.")
             except Failure as failure:
-                self.problems[step, name] = str(failure)
-            if (step, name) in self._attempted:
-                changed.append(name)
-        if changed:
-            raise Failure(f"The changes to these users might not have reached every HSM yet: {listing(changed)}.")
+                self.problems[step, user.name] = str(failure)
+
+        try:
+            self.waiter.until_done("Waiting for the migrated users to appear on every HSM", find_pending, attempt)
+        except Failure as failure:
+            self.report.fail(f"The runbook couldn't finish setting up the users on the destination. {failure}")
 
     def provide(self) -> None:
         """Creates and registers the users. The final check reports those that are still missing."""
         self.quorum = self.destination.quorum_value("user")
-        for step, is_needed, change in (CREATE, self.is_missing, self._create), (
-                REGISTER, self._needs_registration, self._register):
-            try:
-                self.waiter.for_hsms("Waiting for the migrated users to appear on every HSM",
-                                     lambda: self._check_and_change(step, is_needed, change))
-            except Failure as failure:
-                self.report.fail(f"The runbook couldn't finish setting up the users on the destination. {failure}")
+        self._run_step(CREATE, self.needs_creation, self._create)
+        for name, planned in self.plan.users.items():
+            if self.destination.user(name).role == planned.role and self.destination.user(name).is_on_every_hsm:
+                self.ledger.finish(f"{CREATE}:{name}")
+        self._run_step(REGISTER, self._needs_registration, self._register)
         for name in self.plan.users:
-            if self.dry_run and self.is_missing(name):
+            if self.dry_run and self.needs_creation(name):
                 self.report.fail(f"The migration would fail to create the user {name}. {self.problems[CREATE, name]}")
             elif not self.dry_run and not self.is_missing(name):
                 self._report_outcome(name)
@@ -182,7 +205,14 @@ class Users:
         self.problems.pop((CREATE, name), None)
         if (CREATE, name) in self._attempted:
             self.report.say(f"Added the user {name} to the destination.")
-        if self._needs_registration(name):
+        if self.destination.user(name).is_registered:
+            self.ledger.finish(f"{REGISTER}:{name}")
+        if not self.destination.user(name).has_conflicts:
+            self.progress.forget(f"user-{name}")
+        if self._lacks_registration(name) and self.ledger.finished(f"{REGISTER}:{name}"):
+            self.report.warn(f"User {name} no longer has a quorum signing key on the destination.")
+            self.ledger.report_difference(f"{CREATE}:{name}")
+        elif self._lacks_registration(name):
             add_note = self.report.fail if (REGISTER, name) in self._attempted else self.report.note
             add_note(f"User {name} must register a quorum signing key on the destination with 'user change-quorum "
                      f"token-sign register'. {self.problems.get((REGISTER, name), '')}".strip())

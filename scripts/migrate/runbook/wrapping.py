@@ -8,7 +8,9 @@ from .accounts import Account
 from .approvals import Approvals, registered_approvers
 from .cluster import Cluster
 from .errors import Failure
+from .gate import Precondition
 from .keys import Key
+from .ledger import key_item
 from .plan import REPLAN
 from .temporary import TemporaryKey, TemporaryKeys
 from .text import shell_command
@@ -51,23 +53,24 @@ class Wrapper:
         self._approvals = approvals
         self._temporary = temporary
 
-    def manage(self, cluster: Cluster, key: Key, words: Sequence[str], approval_option: str = "--approval",
-               details: Sequence[str] = ()) -> Json | None:
+    def manage(self, cluster: Cluster, key: Key, words: Sequence[str], only_if: Precondition,
+               approval_option: str = "--approval", details: Sequence[str] = ()) -> Json | None:
         """Runs a command as the key's owner, with approvals if the key requires them."""
         owner = cluster.account(key.owner)
         if not key.needs_approval:
-            return owner.change(*words)
+            return owner.change(*words, only_if=only_if)
         token = self._approvals.obtain(
             owner, possible_approvers(cluster, key), key.manage_quorum,
             purpose=f"Quorum approval is required to run '{' '.join(words[:2])}' on key {key.reference}. The key "
                     f"belongs to user {key.owner} on the {cluster.side} cluster.",
             details=[f"Key: {key} of {key.owner}, in {cluster.id}",
                      f"Command: {shell_command(['cloudhsm-cli', *words, *cluster.selector])}", *details],
-            token_options=["--service", "key-management", "--filter", key.filter])
-        return owner.change(*words, approval_option, token)
+            token_options=["--service", "key-management", "--filter", key.filter], only_if=only_if)
+        return owner.change(*words, approval_option, token, only_if=only_if)
 
-    def wrap(self, key: Key, wrapping_key: TemporaryKey, mechanism: Sequence[str], details: Sequence[str]) -> str:
-        """Returns the wrapped key in base64. The details describe the wrapping key to approvers."""
+    def wrap(self, key: Key, original: Key, wrapping_key: TemporaryKey, mechanism: Sequence[str],
+             details: Sequence[str]) -> str:
+        """Wraps a key of the source or its copy, and returns base64. Approvers see the details of the wrapping key."""
         if key.has("wrap-with-trusted"):
             wrapping_key.cluster.admin()
             try:
@@ -78,4 +81,8 @@ class Wrapper:
                               f"reports the same error, migrate key {key.reference} to a clone instead, or replace it "
                               "with a new key.") from None
         words = ["key", "wrap", *mechanism, "--payload-filter", key.filter, "--wrapping-filter", wrapping_key.filter]
-        return wrapped_data(self.manage(wrapping_key.cluster, key, words, "--payload-approval", details), key.reference)
+        only_if = wrapping_key.cluster.account(key.owner).key_is_unchanged(key, key_item(original.reference))
+        response = self.manage(wrapping_key.cluster, key, words,
+                               only_if.along_with(self._temporary.still_exists(wrapping_key)), "--payload-approval",
+                               details)
+        return wrapped_data(response, key.reference)

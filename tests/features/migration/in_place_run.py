@@ -79,6 +79,24 @@ class InPlaceTest(RunbookTest):
         self.estate.lab_command("snapshot", "load", "--replace", "before")
         self.migrate()
 
+    def test_a_rollback_that_a_run_has_seen_is_not_undone(self):
+        self.estate.lab_command("set", "lag", "realistic")
+        for hsm_type in "hsm2m.medium", "hsm1.medium":
+            self.estate.lab_command("clock", "advance", "--by", "10m")
+            self.aws("cloudhsmv2", "modify-cluster", "--cluster-id", SOURCE, "--hsm-type", hsm_type)
+        for _ in "during the rollback", "after it":
+            self.assertIn("--allow-rolled-back", self.migrate(status=1).stderr)
+            self.assertEqual(self.count_calls("modify-cluster"), 0)
+
+    def test_the_hsms_are_compared_again_before_the_request(self):
+        diverge = (f"localhsm fault set --hsm-id {lists.hsm(1)['HsmId']} --kind lost-write; CLOUDHSM_ROLE=admin "
+                   f"CLOUDHSM_PIN=admin:{PASSWORD} cloudhsm-cli user create --username half --role admin "
+                   f"--password {PASSWORD}; localhsm fault clear")
+        result = self.migrate("--allow-new-keys", status=1,
+                              env={"HOOK_PATTERN": "describe-backups --query", "BEFORE": diverge})
+        self.assertRegex(result.stderr, "differ between the HSMs.*\n +the user half")
+        self.assertEqual(self.count_calls("modify-cluster"), 0)
+
     def test_an_admin_must_be_able_to_log_in(self):
         without_admin = f"crypto-user user0:{PASSWORD}\n"
         self.assertIn("Stop: No admin can log in", self.migrate(status=1, credentials=without_admin).stderr)

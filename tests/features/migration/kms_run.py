@@ -1,29 +1,99 @@
 #!/usr/bin/env python3
-"""A runbook in a new directory recognizes the KMS keys that an earlier runbook created."""
+"""The runbook's migration to AWS KMS: which KMS keys it may change, their key policy, and their key material."""
 
+import json
 import shutil
 
 import lab
-from runbook_case import REGION, SmallEstate
+from runbook_case import REGION, SOURCE, SmallEstate
 
 ONE_KEY = "--to", "kms", "--filter", "attr.label=data"
 
 
-class ExistingKmsKeyTest(SmallEstate):
-    def test_a_key_with_an_edited_description_is_found_by_its_tags(self):
+class KmsKeyTest(SmallEstate):
+    def setUp(self):
+        super().setUp()
         self.make_plan(*ONE_KEY)
+
+    def kms(self, *words):
+        return self.estate.lab_command("kms", *words, "--region", REGION)
+
+    def describe(self, arn):
+        return self.kms("describe-key", "--key-id", arn).answer["KeyMetadata"]
+
+    def only_key(self):
+        key, = self.kms("list-keys").answer["Keys"]
+        return key["KeyArn"]
+
+    def test_a_new_directory_finds_a_key_by_its_tags_but_must_adopt_it(self):
         self.migrate()
         row, = self.rows().values()
-        self.estate.lab_command("kms", "update-key-description", "--key-id", row["new-reference"], "--description",
-                                "Payments", "--region", REGION)
+        self.kms("update-key-description", "--key-id", row["new-reference"], "--description", "Payments")
         # Create a decoy KMS key that is tagged with the same key reference, but with a different cluster ID.
-        self.aws("kms", "create-key", "--origin", "EXTERNAL", "--tags", "TagKey=cloudhsm-cluster-id,TagValue=other",
+        self.kms("create-key", "--origin", "EXTERNAL", "--tags", "TagKey=cloudhsm-cluster-id,TagValue=other",
                  f"TagKey=cloudhsm-key-reference,TagValue={row['old-reference']}")
         shutil.rmtree(self.book)
         self.make_plan(*ONE_KEY)
-        self.verify(self.migrate())
-        self.assertEqual(list(self.rows().values()), [row])
-        self.assertEqual((self.count_calls("create-key"), self.count_calls("list-resource-tags")), (0, 2))
+        output = self.migrate(status=1)
+        self.assertEqual(self.count_calls("create-key") + self.count_calls("import"), 0)
+        self.verify(self.follow_advice(output))
+        self.assertEqual((list(self.rows().values()), self.count_calls("create-key")), ([row], 0))
+
+    def test_someone_elses_empty_key_stays_empty(self):
+        self.kms("create-key", "--origin", "EXTERNAL", "--tags", f"TagKey=cloudhsm-cluster-id,TagValue={SOURCE}",
+                 f"TagKey=cloudhsm-key-reference,TagValue={self.plan['keys'][0]['key-reference']}")
+        theirs = self.only_key()
+        self.assertIn("pass --allow-duplicates", self.migrate(status=1).stderr)
+        self.verify(self.migrate("--allow-duplicates"))
+        self.assertEqual(self.describe(theirs)["KeyState"], "PendingImport")
+
+    def test_deleted_material_is_restored_only_if_the_key_is_named(self):
+        self.migrate(status=137, env={"KILL_PATTERN": "get-parameters-for-import", "KILL_BEFORE": "2"})
+        arn = self.only_key()
+        self.kms("delete-imported-key-material", "--key-id", arn)
+        for options in [], ["--repair", "all"]:
+            output = self.migrate(*options, status=1)
+            self.assertEqual(self.describe(arn)["KeyState"], "PendingImport")
+        self.follow_advice(output)
+        self.assertMigrated()
+
+    def test_the_second_import_keeps_the_expiration_time(self):
+        self.migrate(status=137, env={"KILL_PATTERN": "get-parameters-for-import", "KILL_BEFORE": "1"})
+        arn, reference = self.only_key(), self.plan["keys"][0]["key-reference"]
+        self.estate.lab_command("clock", "set", "--time", "2040-01-01")
+        self.assertTrue(self.kms_takes(("--key-id", arn), self.secrets(SOURCE, [self.before[reference]])[reference],
+                                       "KEY_MATERIAL_EXPIRES", "--valid-to", "2040-06-01T00:00:00Z"))
+        valid_to = self.describe(arn)["ValidTo"]
+        self.verify(self.migrate(status=1), status=1)
+        self.assertEqual((self.count_calls("import-key-material"), self.describe(arn)["ValidTo"]), (1, valid_to))
+
+    def test_the_key_policy_is_checked_and_applied(self):
+        self.estate.write("policy.json", "{}")
+        self.assertIn("no 'Statement'", self.migrate("--key-policy", "policy.json", status=1).stderr)
+        self.assertEqual(self.count_calls("create-key"), 0)
+        policy = {"Version": "2012-10-17", "Statement": [{
+            "Sid": "Two  spaces", "Effect": "Allow", "Principal": {"AWS": "arn:aws:iam::111122223333:root"},
+            "Action": "kms:*", "Resource": "*"}]}
+        self.estate.write("policy.json", json.dumps(policy))
+        self.migrate("--key-policy", "policy.json")
+        applied = self.kms("get-key-policy", "--key-id", self.only_key(), "--policy-name", "default").answer["Policy"]
+        self.assertEqual(json.loads(applied), policy)
+
+    def test_the_gate_blocks_a_bug_that_would_break_a_rule(self):
+        self.migrate()
+        reference = self.plan["keys"][0]["key-reference"]
+        last_step = "self._kms_keys.find_earlier_keys()"
+        for words, precondition, message in (
+                (f"'delete', '--filter', 'key-reference={reference}'", "'', '', lambda: True", "isn't allowed to"),
+                ("'set-attribute', '--filter', 'key-reference=0x1'", "'', '', lambda: True", "isn't allowed to"),
+                ("'set-attribute'", f"'key:{reference}', '', lambda: True", "has already finished"),
+                ("'set-attribute'", "'', 'It is so.', lambda: False", "precondition is not true: It is so.")):
+            with self.subTest(words=words, precondition=precondition):
+                call = f"self.source.account('user0').change('key', {words}, only_if=Precondition({precondition}))"
+                self.edit_module("to_kms", last_step, call)
+                last_step = call
+                self.assertIn(message, self.migrate(status=1).stderr)
+                self.assertEqual(self.count_calls("key delete") + self.count_calls("set-attribute"), 0)
 
 
 if __name__ == "__main__":

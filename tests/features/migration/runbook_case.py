@@ -190,6 +190,13 @@ class RunbookTest(LabTest):
     def forget_progress(self):
         shutil.rmtree(self.book / "state", ignore_errors=True)
 
+    def follow_advice(self, output, **more):
+        """Runs the runbook again with the --repair and --adopt options that its last output suggests."""
+        advice = re.findall(r"(--repair) (cluster|(?:key|user):\w+)|(--adopt) ((?:cluster-|hsm-|0x|arn:)[\w:/-]+)",
+                            output.stdout + output.stderr)
+        self.assertTrue(advice, str(output))
+        return self.migrate(*(word for groups in advice for word in groups if word), **more)
+
     def aws(self, *words, region=REGION):
         return self.estate.lab_command(*words, "--region", region).answer
 
@@ -341,17 +348,17 @@ class RunbookTest(LabTest):
                                                      data=base64.b64decode(answer["PublicKey"])))
         return answer["ImportToken"]
 
-    def kms_imports(self, key, token, blob):
+    def kms_imports(self, key, token, blob, *expiration):
         return self.estate.run("localhsm", "kms", "import-key-material", *key, "--import-token", token, "--region",
                                REGION,
                                "--encrypted-key-material", base64.b64encode(blob).decode(),
-                               "--expiration-model", "KEY_MATERIAL_DOES_NOT_EXPIRE").status == 0
+                               "--expiration-model", *(expiration or ["KEY_MATERIAL_DOES_NOT_EXPIRE"])).status == 0
 
-    def kms_takes(self, key, secret):
+    def kms_takes(self, key, secret, *expiration):
         token = self.kms_parameters(key, "RSAES_OAEP_SHA_256")
         return self.kms_imports(key, token, signing.openssl(
             "pkeyutl", "-encrypt", "-pubin", "-inkey", self.estate.path("kms.pem"), "-pkeyopt", "rsa_padding_mode:oaep",
-            "-pkeyopt", "rsa_oaep_md:sha256", data=secret))
+            "-pkeyopt", "rsa_oaep_md:sha256", data=secret), *expiration)
 
 
 class SmallEstate(RunbookTest):

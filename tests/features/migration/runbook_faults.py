@@ -80,7 +80,7 @@ class FaultTest(Estate):
         self.assertMigrated()
 
     def test_transport_keys_are_deleted_after_a_signal(self):
-        signal = 'grep -q "key unwrap" "$CALLS" && mkdir signalled && kill "$RUNBOOK"'
+        signal = 'grep -q "key unwrap.*key-4" "$CALLS" && mkdir signalled && kill "$RUNBOOK"'
         output = self.migrate(status=130, env={"HOOK_PATTERN": "key list", "HOOK_TIMES": "99", "BEFORE": signal}).stdout
         self.assertIn("7 keys haven't been migrated yet", output)
         self.assertEqual((self.keys(SOURCE), len(self.keys(self.other))), (self.before, 7))

@@ -80,7 +80,7 @@ class NewClusterTest(SmallEstate):
         self.estate.run("configure-cli", "remove-cluster", "--cluster-id", clone["ClusterId"], check=True)
         self.estate.ask("key", "delete", "--filter", "attr.label=data", "--cluster-id", SOURCE, as_user=login("user0"))
         self.make_plan("--to", "cluster", "--region", far)
-        self.migrate()
+        self.follow_advice(self.migrate(status=1))
         self.assertEqual(self.keys((self.book / "destination-rehearsal.txt").read_text().strip()), self.before)
 
     def test_a_new_plan_does_not_reuse_the_backup_of_an_earlier_plan(self):
@@ -107,7 +107,8 @@ class NewClusterTest(SmallEstate):
                         as_user=login("admin"))
         self.make_plan(*target)
         for _ in "unfinished clone", "finished clone":
-            summary = self.migrate().stdout.partition("Migration complete.")[2]
+            summary = self.migrate(status=1).stdout.partition("Migration incomplete.")[2]
+            self.assertRegex(summary, "can still log in to the clone.*\n +gone\n")
             self.assertRegex(summary, r'deleted from the source after.*\n +user gone\n +key 0x\w+ "data" of user0\n\S')
 
     def test_specified_ca_is_validated_and_signs_the_cluster_certificate(self):

@@ -84,7 +84,7 @@ class DriftTest(SmallEstate):
                                              "BEFORE": f"{make} --cluster-id {SOURCE}; {delete}"})
         self.assertIn('"meanwhile" of user1', result.stderr)
         self.assertIn("no longer exists on the destination", result.stderr)
-        self.verify(self.migrate("--allow-new-keys"))
+        self.verify(self.migrate("--allow-new-keys", "--repair", "all"))
 
     def test_a_copy_that_is_changed_during_the_run_fails(self):
         self.plan_to_other("data")

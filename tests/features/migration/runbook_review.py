@@ -86,8 +86,9 @@ class GateTest(RunbookTest):
         self.make_plan(*TO_KMS)
         aws = f"'{REGION}', 'cloudhsmv2', 'delete-cluster', '--cluster-id', '{SOURCE}'"
         last_step = "self._check_files()"
-        for call in (f"self.aws.change({aws})", f"self.aws.read({aws})", f"self.aws.read_words({aws})",
-                     "self.source.admin().change('key', 'delete')", "self.source.admin().read('key', 'delete')"):
+        for call in (f"self.aws.change({aws}, only_if=None)", f"self.aws.read({aws})", f"self.aws.read_words({aws})",
+                     "self.source.admin().change('key', 'delete', only_if=None)",
+                     "self.source.admin().read('key', 'delete')"):
             with self.subTest(call=call):
                 self.edit_module("route", last_step, call)
                 last_step = call

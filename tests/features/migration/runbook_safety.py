@@ -110,7 +110,8 @@ class ResumeTest(SmallEstate):
         self.plan_to_other()
         self.migrate(status=137, env={"KILL_PATTERN": "unwrap aes-zero-pad", "KILL_AFTER": "1"})
         self.forget_progress()
-        self.assertRegex(self.migrate(status=1).stdout, 'keys with the same labels.*\n.* "data"\n.* "mac"\n')
+        output = self.follow_advice(self.migrate(status=1), status=1).stdout  # The temporary keys must be adopted.
+        self.assertRegex(output, 'keys with the same labels.*\n.* "data"\n.* "mac"\n')
         self.assertMigrated(own)
         self.assertLessEqual(own.items(), self.keys(self.other).items())
 
@@ -150,7 +151,7 @@ class ResumeTest(SmallEstate):
         self.on_other("user0", "key", "set-attribute", "--filter", "attr.label=data", "--name", "label", "--value", "x")
         self.plan_to_other("data")
         self.assertNotIn("already", self.plan["keys"][0]["reason"])
-        self.migrate()
+        self.follow_advice(self.migrate(status=1))
         self.assertEqual(len(self.keys(self.other)), 2)
 
     def test_non_extractable_copy_of_a_generic_secret_is_not_duplicated(self):

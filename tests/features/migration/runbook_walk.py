@@ -40,9 +40,10 @@ class RandomMigrationTest(RunbookTest):
             when = {chance.choice(["KILL_BEFORE", "KILL_AFTER", "KILL_AFTER"]): str(chance.randint(1, 14))}
             result = self.migrate(status=None, env={"KILL_PATTERN": CHANGES, **when})
             self.assertIn(result.status, (0, 137), str(result))
-            # Keep the saved progress for a new clone, because only that record identifies the runbook's temporary HSM.
-            if chance.random() < 0.3 and self.plan["destination"]["kind"] != "new-clone":
-                self.forget_progress()
+            # The token must survive, because it identifies the runbook's resources. The runbook can find copies again.
+            if chance.random() < 0.3 and self.plan["destination"]["kind"] != "kms":
+                for record in *self.book.glob("state/*/keys-*"), *self.book.glob("state/finished-*"):
+                    record.unlink()
         self.migrate()
         self.estate.lab_command("set", "lag", "none")
         self.assertMigrated()

@@ -101,6 +101,12 @@ def prepare(laboratory, source_type):
     return estate
 
 
+def suggested_options(result):
+    advice = re.findall(r"--repair (?:cluster|(?:key|user):\w+)|--adopt (?:cluster-|hsm-|0x|arn:)[\w:/-]+",
+                        result.stdout + result.stderr)
+    return [option.replace(" ", "=") for option in advice]
+
+
 class World:
     def __init__(self, estate, story):
         estate.restore()
@@ -450,16 +456,20 @@ class World:
         self.users_there = ({user["username"] for user in answer["data"]["users"]}
                             if answer and not answer["error_code"] else {"admin"})
 
-    def migrate(self, **env):
+    def migrate(self, *options, **env):
         self.write_lines()
         script = 'export RUNBOOK=$$ PATH="$PWD/shims:$PATH"; exec bash "$@"' if env else 'exec bash "$@"'
         return self.estate.run("localhsm", "run", "--", "sh", "-c", f"sh -c '{script}' sh \"$@\"; exit $?", "sh",
                                "book/migrate.sh", "--rehearsal", "--credentials", "people",
                                "--signing-keys", people.SIGNING_KEYS,
-                               *["--allow-new-keys"] * self.allows_new, env=env, timeout=1200)
+                               *["--allow-new-keys"] * self.allows_new, *options, env=env, timeout=1200)
 
     def run(self):
-        result = self.migrate()
+        """Runs the runbook. If it declines to change something, runs it again with the options that it suggests."""
+        result, options = self.migrate(), []
+        while set(suggested_options(result)) - set(options):
+            options += suggested_options(result)
+            result = self.migrate(*options)
         command = re.search("^To verify the migration, run this command: (.*)", result.stdout, re.M)
         if command:
             self.excuses.discard("a run was killed")
