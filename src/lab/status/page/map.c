@@ -7,10 +7,14 @@
 #include "lab/status/page/private.h"
 
 #include "base/visible.h"
+#include "localhsm/cluster-name.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+
+/* The longest source cluster name that fits in the caption above a clone. */
+#define ORIGIN_NAME_MAX 24
 
 #define LINE 17
 #define GAP 10
@@ -296,7 +300,11 @@ static void put_origin(struct map *map, const struct status_cluster *clone, int 
 	else if (!source && clone->source_cluster_id[0] != '\0')
 		(void)snprintf(where, sizeof(where), "(deleted) ");
 	map->y += GAP;
-	if (map->layout->columns > 1) {
+	if (map->layout->columns > 1 && source && cluster_name_is_plain(source->name) &&
+	    strlen(source->name) <= ORIGIN_NAME_MAX) {
+		put_text(map, "dim", x, map->y, "clone of %s (%s) %sfrom %s", whose, source->name,
+		    where, clone->source_backup_id);
+	} else if (map->layout->columns > 1) {
 		put_text(map, "dim", x, map->y, "clone of %s %sfrom %s", whose, where,
 		    clone->source_backup_id);
 	} else {
