@@ -5,6 +5,7 @@ Each prediction is compared with the output of 'localhsm check' and describe-clu
 and with the AWS CLI calls that the runbook makes.
 """
 
+import csv
 import json
 import os
 import pathlib
@@ -15,13 +16,14 @@ import lab
 import lists
 import sanitizers
 from change import AES, ChangeCase
-from command import said
+from command import routes, said
 from from_lists import OTHER, ListsCase, cluster_files, key
 from lab import ADMIN, PASSWORD
 from lists import CLUSTER
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 DAY = 86400
+RSA = "key generate-asymmetric-pair rsa --modulus-size-bits 2048 --public-exponent 65537 --private-label"
 # This aws wrapper logs every call that would be sent to AWS.
 AWS = '#!/bin/sh\ncase $* in *--generate-cli-skeleton*) ;; *) echo "$*" >>"$CALLS" ;; esac\nexec localhsm "$@"\n'
 PREFIXES = {"cloudhsmv2": "cloudhsm", "kms": "kms", "iam": "iam", "service-quotas": "servicequotas"}
@@ -56,6 +58,10 @@ class Predictions(ChangeCase):
         estate.lab_command("cloudhsmv2", "tag-resource", "--resource-id", self.source, "--tag-list",
                            "Key=team,Value=pay")
         self.make(self.source, f"{AES} twice", f"{AES} twice --attributes wrap=true decrypt=true")
+        self.prepare_host()
+
+    def prepare_host(self):
+        estate = self.estate
         estate.write("people", "".join(f"{user}:{PASSWORD}\n"
                                        for user in ("admin admin", "crypto-user alice", "crypto-user bob")))
         os.mkdir(estate.path("bin"))
@@ -126,6 +132,41 @@ class Predictions(ChangeCase):
         self.estate.write("people", self.estate.read("people").decode() + f"admin second:{PASSWORD}\n")
         plan = self.assertComesTrue("cluster", "--destination-cluster-id", self.estate.up("other")["cluster-id"])
         self.assertRegex(said(plan, "lost"), r"from 7 to 90 days.*1 of the source cluster's tags: team.*from 3 to 2")
+
+    def test_the_runbook_accepts_every_copy_that_the_plan_accepts(self):
+        def change(cluster, label, settings):
+            self.make(cluster, *(f"key set-attribute --filter attr.label={label} --name {name} --value {value}"
+                                 for name, value in (setting.split("=") for setting in settings.split())))
+
+        # Each row has the changes to the original, the changes to its copy, and the expected migration method.
+        cases = {"same": ("", "", "wrap"), "unfinished": ("modifiable=false", "", "wrap"),
+                 "restricted": ("", "decrypt=false", "wrap"),
+                 "irreversible": ("modifiable=false", "decrypt=false", "undecided"),
+                 "locked": ("destroyable=false", "modifiable=false", "undecided"),
+                 "rsa-restricted": ("", "decrypt=false", "wrap"),
+                 "rsa-irreversible": ("modifiable=false", "decrypt=false", "undecided")}
+        self.start()
+        self.prepare_host()
+        other = self.cluster("other")
+        self.make(self.source, *(
+            f"{RSA} {label} --public-label {label}-public --public-attributes wrap=true --private-attributes "
+            "decrypt=true" if label.startswith("rsa") else f"{AES} {label} --attributes wrap=true decrypt=true"
+            for label in cases))
+        self.to("--destination-cluster-id", other, "--runbook", "book")
+        self.migrate()
+        for label, (on_source, on_destination, _) in cases.items():
+            change(self.source, label, on_source)
+            change(other, label, on_destination)
+        result = self.run_plan(self.estate, "--destination-cluster-id", other, "--check")
+        self.assertEqual((result.status, {label: routes(result.data)[label] for label in cases}),
+                         (1, {label: row[2] for label, row in cases.items()}))
+        undecided = [label for label, row in cases.items() if row[2] == "undecided"]
+        plan = self.to("--destination-cluster-id", other, "--leave-key", *undecided, "--check", "--runbook", "book")
+        unfinished, = (row for row in plan["keys"] if "--repair" in row["reason"])
+        self.assertEqual(unfinished["label"], "unfinished")
+        self.migrate("--repair", f"key:{unfinished['key-reference']}")
+        rows = csv.DictReader(self.estate.read("book/result-rehearsal.csv").decode().splitlines())
+        self.assertCountEqual([row["label"] for row in rows if row["result"] != "moved"], undecided)
 
     def test_kms(self):
         self.make_neglected_source()

@@ -123,6 +123,13 @@ class VerdictTest(lab.LabTest):
             self.assertVerdicts(world, (("restrict_pair", "destination", first), False),
                                 (("restrict_pair", "destination", second), True))
 
+    def test_a_new_clone_must_not_keep_an_admin_who_was_deleted_from_the_source(self):
+        world = self.make_world(worlds.Story("new-clone", "plain", ()))
+        world.take_step("plan", "estate")
+        self.assertVerdicts(world, (("run",), False), (("make_user", "destination", "admin"), False),
+                            (("delete_user", "source", "officer"), True), (("plan", "estate"), True), (("run",), True),
+                            (("delete_user", "destination", "officer"), False))
+
     def test_results_match_the_oracle_in_random_scenarios(self):
         counts = collections.Counter()
         for seed in range(lab.SEED, lab.SEED + int(os.environ.get("LOCALHSM_TEST_ROUNDS", "10"))):
