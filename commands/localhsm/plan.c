@@ -132,8 +132,8 @@ static const struct option_spec options[] = {
 		"you exclude. The check also fails if the inventory is missing data, if a cluster "
 		"has a leftover transport key, or if the filter matches no keys. For an in-place "
 		"migration, the check fails if the source's HSMs are inconsistent. If the plan "
-		"can't choose a "
-		"migration method for a user, the check fails only if a key depends on that user"},
+		"can't choose a migration method for a user, the check fails only if a key depends "
+		"on that user"},
     [OPT_RUNBOOK] = {.name = "runbook",
 	.type = OPTION_PATH,
 	.metavar = "DIR",
