@@ -1,6 +1,7 @@
 /* apply: an estate as a file declares it. */
 #include "commands/localhsm/apply.h"
 
+#include "base/bytes.h"
 #include "base/error.h"
 #include "base/plural.h"
 #include "cli/args.h"
@@ -220,6 +221,20 @@ static int carry_out(struct command_context *context, const char *path, struct l
 	return rc;
 }
 
+static void warn(void *context, const char *text)
+{
+	struct bytes warning = BYTES_INIT;
+
+	bytes_append_format(&warning, "In the estate file, %s.", text);
+	context_warn(context, bytes_failed(&warning) ? text : bytes_text(&warning));
+	bytes_done(&warning);
+}
+
+void apply_print_warnings(struct command_context *context, const struct lab_plan *plan)
+{
+	lab_plan_warnings(plan, warn, context);
+}
+
 int apply_file(
     struct command_context *context, const char *path, struct reply *reply, struct error *err)
 {
@@ -228,6 +243,8 @@ int apply_file(
 	size_t before = 0;
 	int rc = lab_plan_read(path, getenv, &plan, err);
 
+	if (rc == 0)
+		apply_print_warnings(context, plan);
 	/* Until here Ctrl-C ends the command at once. */
 	interrupt_hold(&app->host.ports);
 	if (rc == 0)

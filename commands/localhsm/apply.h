@@ -6,6 +6,7 @@
 
 struct command_context;
 struct error;
+struct lab_plan;
 struct reply;
 
 /*
@@ -15,5 +16,8 @@ struct reply;
  */
 MUST_CHECK int apply_file(
     struct command_context *context, const char *path, struct reply *reply, struct error *err);
+
+/* Warns about each field of the estate file that is valid but is probably a mistake. */
+void apply_print_warnings(struct command_context *context, const struct lab_plan *plan);
 
 #endif

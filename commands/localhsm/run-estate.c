@@ -6,6 +6,7 @@
 #include "base/trial.h"
 #include "cli/command.h"
 #include "commands/localhsm/app.h"
+#include "commands/localhsm/apply.h"
 #include "commands/localhsm/client-host.h"
 #include "commands/localhsm/environment.h"
 #include "lab/apply.h"
@@ -94,14 +95,17 @@ static int load(
 	return rc == 0 ? client_host_configure(context, app, &is_configured, err) : rc;
 }
 
-static int apply(struct app *app, const struct fresh_contents *contents, struct error *err)
+static int apply(
+    struct command_context *context, const struct fresh_contents *contents, struct error *err)
 {
+	struct app *app = context->app;
 	struct lab_report report = LAB_REPORT_INIT;
 	struct lab lab;
 	int rc = host_edit_config(&app->host, err);
 
 	if (rc != 0)
 		return rc;
+	apply_print_warnings(context, contents->plan);
 	lab = app_lab(app);
 	rc = lab_apply(&lab, contents->plan, &report, err);
 	if (rc != 0)
@@ -196,7 +200,7 @@ int run_make_estate(struct command_context *context, const struct scratch *scrat
 	if (rc == 0 && contents->is_strict)
 		rc = estate_set(app->host.estate, "strict", "on", err);
 	if (rc == 0 && contents->plan)
-		rc = apply(app, contents, err);
+		rc = apply(context, contents, err);
 	if (rc == 0 && contents->n_crypto_users > 0)
 		rc = create_cluster(app, contents, err);
 	/*

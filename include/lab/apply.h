@@ -37,6 +37,12 @@ const char *lab_plan_name(const char *path);
  */
 MUST_CHECK int lab_plan_from_json(
     struct json *document, lab_variable_fn *variable, struct lab_plan **plan, struct error *err);
+typedef void lab_warning_fn(void *context, const char *text);
+/*
+ * Calls 'warn' for each field of the document that is valid but is probably a mistake. The text
+ * starts with the line and the field, and has no final period.
+ */
+void lab_plan_warnings(const struct lab_plan *plan, lab_warning_fn *warn, void *context);
 /* Frees a plan and wipes its passwords. Does nothing if 'plan' is NULL. */
 void lab_plan_free(struct lab_plan *plan);
 

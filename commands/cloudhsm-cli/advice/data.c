@@ -66,7 +66,7 @@ static bool is_text(const struct bytes *data)
 static bool is_hex(const char *text)
 {
 	text += starts_with(text, "0x") ? 2 : 0;
-	return text[strspn(text, "0123456789abcdefABCDEF \r\n")] == '\0';
+	return text[strspn(text, "0123456789abcdefABCDEF \t\n\v\f\r")] == '\0';
 }
 
 static bool is_base64(const char *text)

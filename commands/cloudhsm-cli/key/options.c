@@ -167,7 +167,7 @@ int option_data(const struct args *args, unsigned data_option, unsigned path_opt
 		return file_read(args_text(args, path_option), max, data, err);
 	if (!bytes_from_base64(data, text, strlen(text)))
 		return error_raise(err, ERR_DATA_BASE64);
-	if (strpbrk(text, " \t\r\n") && !leniency_allows(LENIENCY_BASE64_BLANKS)) {
+	if (strpbrk(text, " \t\n\v\f\r") && !leniency_allows(LENIENCY_BASE64_BLANKS)) {
 		error_raise(err, ERR_DATA_BASE64);
 		return leniency_blame(LENIENCY_BASE64_BLANKS, err);
 	}

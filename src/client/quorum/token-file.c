@@ -47,8 +47,11 @@ bool token_take_base64(const struct json *value, void *place)
 {
 	const char *text = json_string(value);
 
-	/* jq escapes the line breaks that base64 makes, so that the file is valid JSON. */
-	if (text && strpbrk(text, "\r\n") && !leniency_allows(LENIENCY_JSON_LINE_BREAKS))
+	/*
+	 * jq escapes the line breaks that base64 makes, so that the file is valid JSON. An unquoted
+	 * shell variable turns them into spaces, which the decoder also skips.
+	 */
+	if (text && strpbrk(text, " \t\n\v\f\r") && !leniency_allows(LENIENCY_JSON_LINE_BREAKS))
 		return false;
 	return text && bytes_from_base64(place, text, strlen(text)) &&
 	       !bytes_failed((const struct bytes *)place);

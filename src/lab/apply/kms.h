@@ -41,6 +41,8 @@ struct declared_kms_key {
 	struct declared_store *store;
 	/* The field that supplied the key material, such as "material-file". */
 	const char *material_member;
+	const char
+	    *material_warning; /* NULL unless the material seems to have the wrong encoding. */
 	struct secret material;
 	/* The remaining fields are set when the key is found or created. */
 	char id[PLAN_KMS_NAME_SIZE], arn[PLAN_KMS_NAME_SIZE];

@@ -65,6 +65,7 @@ struct declared_key {
 	uint64_t exponent; /* RSA */
 	enum key_curve curve;
 	const char *material_member; /* such as "material-file"; NULL if the key is generated */
+	const char *material_warning; /* NULL unless the material seems to have the wrong encoding */
 	struct key_material material;
 	struct declared_half
 	    halves[2]; /* the secret or private key, and the public one of a pair */
@@ -120,7 +121,7 @@ bool apply_take_flag(const struct json *value, void *flag);
 
 /*
  * How to treat base64 material that looks hexadecimal. It is probably a mistake, but existing files
- * may rely on it for KMS keys.
+ * may rely on it for KMS keys, which therefore get only a warning.
  */
 enum hex_material { HEX_REJECTED, HEX_READ_AS_BASE64 };
 
@@ -132,11 +133,12 @@ enum hex_material { HEX_REJECTED, HEX_READ_AS_BASE64 };
 
 /*
  * read-material.c: reads a key's known material, and sets *member to the name of the field that
- * supplied it, or to NULL if the key has none. The caller frees material, even after a failure.
+ * supplied it, or to NULL if the key has none. Sets *warning to a static string if the material
+ * seems to have the wrong encoding. The caller frees material, even after a failure.
  */
 MUST_CHECK int apply_read_material(const struct lab_plan *plan, const struct place *place,
-    const struct json *object, enum hex_material hex, const char **member, struct secret *material,
-    struct error *err);
+    const struct json *object, enum hex_material hex, const char **member,
+    const char **warning, struct secret *material, struct error *err);
 
 /* The index of the cluster of that name, or PLAN_NONE. */
 size_t declared_find_cluster(const struct lab_plan *plan, const char *name);

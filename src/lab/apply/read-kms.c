@@ -129,7 +129,7 @@ static int read_origin(const struct lab_plan *plan, const struct json *object,
 {
 	const char *store = json_string(json_member(object, "key-store"));
 	int rc = apply_read_material(plan, &key->place, object, HEX_READ_AS_BASE64,
-	    &key->material_member, &key->material, err);
+	    &key->material_member, &key->material_warning, &key->material, err);
 
 	if (rc != 0 || !store)
 		return rc;

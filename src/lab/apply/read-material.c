@@ -6,27 +6,67 @@
 
 #include "base/error.h"
 #include "base/files.h"
+#include "lab/apply/kms.h"
 
+#include <ctype.h>
 #include <string.h>
 
 #define MATERIAL_FILE_MAX ((size_t)64 * 1024)
-#define HEX_DIGITS_MIN 32
+/* Shorter values can consist of hexadecimal or base64 digits by chance. */
+#define DIGITS_MIN 16
+/* The characters that bytes_from_base64() skips. */
+#define BLANKS " \t\n\v\f\r"
 
 enum material_source { FROM_TEXT, FROM_VARIABLE, FROM_FILE, SOURCES };
 static const char *const sources[SOURCES] = {"material", "material-env", "material-file"};
 
 /*
- * Returns true if key material appears to be in hexadecimal instead of base64. Test vectors are
- * usually published in hexadecimal, and decoding one as base64 would silently produce the wrong
- * key. Text with no digits 0-9 isn't considered hexadecimal, because "AAAA..." is valid base64 for
- * an all-zero key.
+ * Returns true if key material appears to be hexadecimal text. Test vectors are usually published
+ * in that form, and reading one as base64 or as raw bytes would silently produce the wrong key. The
+ * digits can be in groups, and each group can start with "0x". A value that starts with "A" and has
+ * no digit 0-9 doesn't count, because "AAAA..." is valid base64 for an all-zero key.
  */
 static bool looks_hexadecimal(const char *text)
 {
-	const size_t len = strspn(text, "0123456789abcdefABCDEF");
+	size_t digits = 0;
 
-	return len >= HEX_DIGITS_MIN && strcspn(text, "0123456789") < len &&
-	       text[len + strspn(text + len, " \r\n")] == '\0';
+	text += strspn(text, BLANKS);
+	if (text[0] == 'A' && !strpbrk(text, "0123456789"))
+		return false;
+	while (*text != '\0') {
+		size_t len;
+
+		if (text[0] == '0' && tolower((unsigned char)text[1]) == 'x')
+			text += 2;
+		len = strspn(text, "0123456789abcdefABCDEF");
+		if (len == 0)
+			return false;
+		digits += len;
+		text += len + strspn(text + len, BLANKS);
+	}
+	return digits >= DIGITS_MIN;
+}
+
+/* Returns a warning if a file that is read as raw bytes appears to contain text, or else NULL. */
+static const char *check_file_contents(const struct secret *contents)
+{
+	const char *text = secret_text(contents);
+	struct bytes decoded = BYTES_INIT;
+	bool is_base64;
+
+	if (contents->len < DIGITS_MIN || strlen(text) != contents->len)
+		return NULL;
+	if (looks_hexadecimal(text))
+		return "the file appears to contain hexadecimal text, but localhsm uses its raw "
+		       "bytes "
+		       "as the key. If the text encodes the key, convert the file with 'xxd -r -p'";
+	is_base64 = bytes_from_base64(&decoded, text, contents->len);
+	bytes_wipe(&decoded);
+	if (!is_base64)
+		return NULL;
+	return "the file appears to contain base64 text, but localhsm uses its raw bytes as the "
+	       "key. "
+	       "If the text encodes the key, convert the file with 'base64 -d'";
 }
 
 static int decode(const struct place *place, const char *member, const char *text,
@@ -50,8 +90,8 @@ static int decode(const struct place *place, const char *member, const char *tex
 }
 
 static int read_source(const struct lab_plan *plan, const struct place *place,
-    enum material_source source, const char *value, enum hex_material hex, struct secret *material,
-    struct error *err)
+    enum material_source source, const char *value, enum hex_material hex, const char **warning,
+    struct secret *material, struct error *err)
 {
 	const char *text = value, *member = sources[source];
 	int rc = 0;
@@ -71,12 +111,17 @@ static int read_source(const struct lab_plan *plan, const struct place *place,
 		rc = place_blame(place, member, err);
 	if (rc == 0 && material->len == 0)
 		return place_refuse_member(place, member, err, "the key material is empty");
+	if (rc == 0 && source == FROM_FILE)
+		*warning = check_file_contents(material);
+	else if (rc == 0 && looks_hexadecimal(text))
+		*warning = "the key material appears to be hexadecimal, but localhsm decodes it as "
+			   "base64. If it is hexadecimal, convert it with 'xxd -r -p | base64'";
 	return rc;
 }
 
 int apply_read_material(const struct lab_plan *plan, const struct place *place,
-    const struct json *object, enum hex_material hex, const char **member, struct secret *material,
-    struct error *err)
+    const struct json *object, enum hex_material hex, const char **member, const char **warning,
+    struct secret *material, struct error *err)
 {
 	enum material_source source = FROM_TEXT;
 	const char *value = NULL;
@@ -95,5 +140,35 @@ int apply_read_material(const struct lab_plan *plan, const struct place *place,
 		value = text;
 	}
 	*member = value ? sources[source] : NULL;
-	return value ? read_source(plan, place, source, value, hex, material, err) : 0;
+	*warning = NULL;
+	return value ? read_source(plan, place, source, value, hex, warning, material, err) : 0;
+}
+
+static void report_warning(const struct place *place, const char *member, const char *warning,
+    lab_warning_fn *warn, void *context)
+{
+	struct error located = ERROR_INIT;
+
+	if (!warning)
+		return;
+	(void)place_refuse_member(place, member, &located, "%s", warning);
+	warn(context, located.text);
+}
+
+void lab_plan_warnings(const struct lab_plan *plan, lab_warning_fn *warn, void *context)
+{
+	for (size_t i = 0; i < plan->n_clusters; i++) {
+		for (size_t k = 0; k < plan->clusters[i].n_keys; k++) {
+			const struct declared_key *key = &plan->clusters[i].keys[k];
+
+			report_warning(&key->place, key->material_member, key->material_warning,
+			    warn, context);
+		}
+	}
+	for (size_t i = 0; plan->kms && i < plan->kms->n_keys; i++) {
+		const struct declared_kms_key *key = &plan->kms->keys[i];
+
+		report_warning(
+		    &key->place, key->material_member, key->material_warning, warn, context);
+	}
 }

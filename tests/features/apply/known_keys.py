@@ -6,6 +6,7 @@ import hmac
 import json
 import os
 import pathlib
+import re
 
 from jsonschema import Draft202012Validator
 
@@ -131,6 +132,22 @@ class KnownKeyTest(ApplyTest):
         self.apply(*clusters)
         self.assertEqual(self.apply(*clusters), (0, 0, 6))
 
+    def test_material_that_seems_to_have_the_wrong_encoding_causes_a_warning(self):
+        self.estate.write("hex", AES_KEY.hex())
+        self.estate.write("base64", encode(b"\xfe" * 16))
+        self.estate.write("raw", "\x01 raw key bytes!")
+        keys = [secret_key("aes", {"label": name, "material-file": name}) for name in ("hex", "base64", "raw")]
+        keys.append(secret_key("aes", {"material": encode(bytes(24))}))
+        kms = {"keys": [{"aliases": ["alias/mac"], "key-spec": "HMAC_256", "key-usage": "GENERATE_VERIFY_MAC",
+                         "material": bytes(range(32)).hex()}]}
+        self.estate.write("estate.json", json.dumps({"clusters": [cluster(keys)], "kms": kms}))
+        for command in ("apply", "estate.json"), ("run", "--apply", "estate.json", "--", "true"):
+            with self.subTest(command[0]):
+                result = self.estate.run("localhsm", *command, check=True)
+                self.assertEqual(re.findall(r"(\S+): the \D+? appears to \w+ (\w+)", " ".join(result.stderr.split())), [
+                    ("clusters[0].keys[0].material-file", "hexadecimal"),
+                    ("clusters[0].keys[1].material-file", "base64"), ("kms.keys[0].material", "hexadecimal")])
+
     def test_invalid_material_is_rejected_before_any_change(self):
         self.generate_ec("ec.pem")
         self.generate_ec("p192.pem", "P-192")
@@ -142,6 +159,9 @@ class KnownKeyTest(ApplyTest):
         for key, message in (
                 (secret_key("aes", {"material": "?"}), "material: the key material must be base64"),
                 (secret_key("aes", {"material": bytes(range(16)).hex()}), "appears to be hexadecimal"),
+                *((secret_key("generic-secret", {"material": text}), "appears to be hexadecimal") for text in (
+                    AES_KEY.hex(" ", 4), " " + AES_KEY.hex(" "), AES_KEY.hex("\n", 8), AES_KEY.hex("\t", 2) + "\f",
+                    " ".join(f"0x{byte:02x}" for byte in AES_KEY), "aa" * 20, AES_KEY[:8].hex())),
                 (key_pair("ec", {"material": self.estate.read("ec.pem").decode()}), "path in 'material-file'"),
                 (secret_key("aes", {"material": ""}), "material: the key material is empty"),
                 (secret_key("aes", {"material": encode(AES_KEY + b"\n")}),
