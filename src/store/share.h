@@ -67,6 +67,8 @@ struct store_server {
 	 * read-only server, because it might be a former primary with stale data.
 	 */
 	bool wants_read_only;
+	/* True if target_session_attrs is set to a value that can select a read-only server. */
+	bool allows_read_only;
 	bool has_password, has_variable_password;
 	/*
 	 * Comma-separated names of the libpq environment variables that we used ('followed'), and

@@ -159,6 +159,34 @@ class AddressTest(RefusalTest):
                                                            "--database", url) for host in hosts)):
                     self.refuses("through a pooler in transaction mode", result)
 
+    def test_running_endpoint_recovers_when_the_pooler_returns_to_session_mode(self):
+        with self.pooler("session", f"admin_users = {postgres.USER}\n") as url:
+            def set_mode(mode):
+                postgres.psql(url.replace(f"/{postgres.DATABASE}?", "/pgbouncer?"), f"SET pool_mode = '{mode}';")
+
+            endpoint = self.keep(Endpoint(self.team.join(url)))
+            self.assertEqual(endpoint.kms("CreateKey")[0], 200)
+            set_mode("transaction")
+            endpoint.kms("CreateKey")
+            # Another client takes over the server session that the endpoint had.
+            with subprocess.Popen(postgres.psql_command(url), env=postgres.environment(), text=True,
+                                  stdin=subprocess.PIPE, stdout=subprocess.PIPE) as other:
+                print("BEGIN; SELECT 1;", file=other.stdin, flush=True)
+                self.assertEqual(other.stdout.readline(), "1\n")
+                set_mode("session")
+                endpoint.kms("CreateKey")
+                status, response = endpoint.kms("CreateKey")
+            self.assertEqual(status, 200, response)
+
+    def test_read_only_server_does_not_cause_advice_that_the_url_already_follows(self):
+        read_only = f"{self.server.url}&options=-cdefault_transaction_read_only%3Don&target_session_attrs="
+        for target, is_advised in ("read-write", False), ("any", True):
+            with self.subTest(target):
+                result = self.team.host().run("localhsm", "join", self.team.invitation, "--database",
+                                              read_only + target)
+                self.refuses("A read-only server might be missing", result)
+                self.assertEqual("target_session_attrs" in said(result), is_advised)
+
     def test_exhausted_connection_pool_is_reported(self):
         for more, cause in (("default_pool_size = 1\nquery_wait_timeout = 1\n",
                              "query_wait_timeout.*pool is full.*default_pool_size"),

@@ -90,6 +90,7 @@ static void describe(const struct options *options, struct store_server *server)
 	server->wants_read_only = strcmp(target, "read-only") == 0 ||
 				  strcmp(target, "standby") == 0 ||
 				  strcmp(target, "prefer-standby") == 0;
+	server->allows_read_only = target[0] != '\0' && strcmp(target, "read-write") != 0;
 	if (host[0] == '\0')
 		host = numeric;
 	/* A service file can specify any host, so assume that it uses TCP. */

@@ -77,9 +77,20 @@ void pg_fail_lost(struct pg_db *db)
 void pg_fail_read_only(struct pg_db *db, const char *reason)
 {
 	error_raise(&db->failure, ERR_DATABASE_CONNECT, db->server.text, reason);
-	error_append(&db->failure, ". A read-only server might be missing recent changes. Connect "
-				   "to the primary server with target_session_attrs=read-write, "
-				   "and make sure that default_transaction_read_only is off");
+	error_append(&db->failure,
+	    ". A read-only server might be missing recent changes. Connect to the primary server, "
+	    "and make sure that default_transaction_read_only is off");
+	if (db->server.allows_read_only)
+		error_append(&db->failure,
+		    ". To skip read-only servers, change "
+		    "target_session_attrs to read-write in the database URL");
+	if (db->is_ready)
+		pg_disconnect(db);
+}
+
+void pg_fail_pooler(struct pg_db *db)
+{
+	error_raise(&db->failure, ERR_DATABASE_POOLER, db->server.text);
 	if (db->is_ready)
 		pg_disconnect(db);
 }

@@ -151,7 +151,7 @@ int pg_head_read(struct pg_db *db)
 				   (settings && pq.ntuples(settings->pq) > 0);
 	}
 	if (exists && pg_integer(result->pq, 0, PID) != db->backend)
-		error_raise(&db->failure, ERR_DATABASE_POOLER, db->server.text);
+		pg_fail_pooler(db);
 	else if (exists && db->is_read_only && !db->server.wants_read_only)
 		pg_fail_read_only(db, "the server is read-only");
 	else if (exists &&

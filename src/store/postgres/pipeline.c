@@ -252,6 +252,9 @@ int pg_wait(struct pg_db *db)
 			pg_fail_lost(db);
 	}
 	pg_queue_clear(db);
+	/* Our server session is gone, even if the pooler later returns to session mode. */
+	if (db->failure.code == ERR_DATABASE_POOLER && db->is_ready)
+		pg_disconnect(db);
 	return (int)db->failure.code;
 }
 

@@ -271,7 +271,8 @@ int pg_run_integer_query(struct pg_db *db, const struct db_query *query, int64_t
 /* The pg_fail*() functions record an error in db->failure. */
 void pg_fail(struct pg_db *db, const PGresult *result);
 void pg_fail_lost(struct pg_db *db); /* Records that the connection was lost, and disconnects. */
-/* pg_fail_read_only() and pg_fail_no_session() record an error and also disconnect. */
+/* The next three functions record an error and also disconnect. */
+void pg_fail_pooler(struct pg_db *db);
 void pg_fail_read_only(struct pg_db *db, const char *reason);
 void pg_fail_no_session(struct pg_db *db, const char *message);
 void pg_fail_memory(struct pg_db *db);

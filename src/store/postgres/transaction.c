@@ -18,6 +18,12 @@
  */
 #define AFTER_TIMEOUT_MS 1000
 
+/* Returns true if a new connection might succeed where the old one failed with 'rc'. */
+static bool is_connection_error(int rc)
+{
+	return rc == ERR_DATABASE_LOST || rc == ERR_DATABASE_CONNECT || rc == ERR_DATABASE_POOLER;
+}
+
 int pg_start(struct pg_db *db, int (*step)(struct pg_db *db))
 {
 	bool was_connected = db->connection != NULL;
@@ -25,7 +31,7 @@ int pg_start(struct pg_db *db, int (*step)(struct pg_db *db))
 
 	if (rc == 0)
 		rc = step(db);
-	if ((rc != ERR_DATABASE_LOST && rc != ERR_DATABASE_CONNECT) || !was_connected)
+	if (!is_connection_error(rc) || !was_connected)
 		return rc;
 	error_clear(&db->failure);
 	rc = pg_connect(db);
@@ -180,7 +186,8 @@ static int check_writable(struct pg_db *db)
 	if (pg_head_check(db) != 0 || !db->is_read_only)
 		return (int)db->failure.code;
 	error_raise(&db->failure, ERR_ESTATE_WRITE, db->server.text, "the server is read-only");
-	error_advise(&db->failure, "Add target_session_attrs=read-write to the database URL.");
+	error_advise(
+	    &db->failure, "Change target_session_attrs to read-write in the database URL.");
 	return ERR_ESTATE_WRITE;
 }
 
