@@ -22,9 +22,31 @@ static void parse_key(
 	reader_add_key(saved, cluster, object);
 }
 
+/* Reports an entry of 'user list' that has no username or no role. */
+static void report_incomplete_user(
+    struct saved_inventory *saved, struct listed_cluster *cluster, const struct json *object)
+{
+	char what[READER_NAME_SIZE];
+
+	if (has(object, "username"))
+		reader_gap(saved, cluster, reader_user_name(json_text(object, "username"), what),
+		    "the user was ignored because the 'role' field is missing");
+	else
+		reader_gap(saved, cluster, "a user",
+		    "the user was ignored because the 'username' field is missing");
+}
+
+static void report_incomplete_anchor(
+    struct saved_inventory *saved, struct listed_cluster *cluster, const struct json *object)
+{
+	reader_gap(saved, cluster, "a trust anchor",
+	    "the trust anchor was ignored because the '%s' field is missing",
+	    has(object, "certificate") ? "certificate-reference" : "certificate");
+}
+
 /*
  * Maps each type of entry in cloudhsm-cli output to its parser. An object must have both of the
- * named fields to match.
+ * named fields to match, and the first matching row is used.
  */
 static const struct {
 	const char *members[2];
@@ -33,7 +55,12 @@ static const struct {
 } entries[] = {
     {{"key-reference", "key-reference"}, parse_key},
     {{"username", "role"}, reader_parse_user},
+    {{"locked", "mfa"}, report_incomplete_user},
+    {{"locked", "cluster-coverage"}, report_incomplete_user},
+    {{"role", "cluster-coverage"}, report_incomplete_user},
     {{"certificate-reference", "certificate"}, reader_parse_anchor},
+    {{"certificate-reference", "cluster-coverage"}, report_incomplete_anchor},
+    {{"certificate", "cluster-coverage"}, report_incomplete_anchor},
     {{"mtls-enforcement-level", "mtls-enforcement-level"}, reader_parse_enforcement},
     {{"serial-number", "model"}, reader_parse_hsm_info},
     {{"user", "quorum"}, reader_parse_quorum},
@@ -51,20 +78,28 @@ static void check_label(struct reader_source *source, const struct json *entry)
 		reader_report(source, FINDING_MASKED, 0);
 }
 
-static bool parse_entry(struct reader_source *source, const struct json *object)
+/* Returns the index of the row in 'entries' that matches the object, or -1 if no row matches. */
+static int find_entry(const struct json *object)
 {
 	for (size_t i = 0; i < ARRAY_LENGTH(entries); i++) {
-		struct listed_cluster *cluster;
-
-		if (!has(object, entries[i].members[0]) || !has(object, entries[i].members[1]))
-			continue;
-		cluster = source->reader->clusters_only ? NULL : reader_source_cluster(source);
-		if (cluster)
-			entries[i].parse(source->saved, cluster, object);
-		check_label(source, object);
-		return true;
+		if (has(object, entries[i].members[0]) && has(object, entries[i].members[1]))
+			return (int)i;
 	}
-	return false;
+	return -1;
+}
+
+static bool parse_entry(struct reader_source *source, const struct json *object)
+{
+	const int row = find_entry(object);
+	struct listed_cluster *cluster;
+
+	if (row < 0)
+		return false;
+	cluster = source->reader->clusters_only ? NULL : reader_source_cluster(source);
+	if (cluster)
+		entries[row].parse(source->saved, cluster, object);
+	check_label(source, object);
+	return true;
 }
 
 /* Parses 'object' if it describes a cluster or a backup. Returns false for any other object. */
@@ -139,8 +174,12 @@ static void parse_user_list(struct reader_source *source, const struct json *dat
 	struct listed_cluster *cluster = reader_source_cluster(source);
 	bool is_complete = reader_first_item(data, "users") != NULL;
 
-	for (const struct json *at = reader_first_item(data, "users"); at; at = json_next(at))
+	for (const struct json *at = reader_first_item(data, "users"); at; at = json_next(at)) {
 		is_complete = is_complete && has(at, "username") && has(at, "role");
+		/* parse_entry() reports an incomplete user only if it recognizes the entry. */
+		if (cluster && json_type_of(at) == JSON_OBJECT && find_entry(at) < 0)
+			report_incomplete_user(source->saved, cluster, at);
+	}
 	if (cluster && (has(data, READER_TRUNCATED_MEMBER) || !reader_first_item(data, "users")))
 		cluster->evidence->users_are_truncated = true;
 	else if (cluster && is_complete)

@@ -143,6 +143,22 @@ class Lists(LabTest):
         settings = dict(estate.sql("SELECT name, value FROM setting"))
         self.assertEqual([settings["twin-gaps:" + id_of(way)] for way in ("pages", "one-user")], ["0", "1"])
 
+    def test_entries_that_lack_a_required_field_are_reported(self):
+        def with_user(user, wrap=lambda users: {"data": {"users": users}}):
+            users = self.real.ask("user", "list")["users"]
+            return {"users": wrap([*users, user]), "keys": self.alice + self.bob}
+
+        def without(field):
+            return {name: value for name, value in lists.user("carol", "crypto-user").items() if name != field}
+
+        anchors = {"data": {"trust_anchors": [{"certificate-reference": "0x01", "cluster-coverage": "full"}]}}
+        self.check_ways({}, {
+            "nameless": (with_user(without("username")), "'username' field is missing"),
+            "array": (with_user(without("username"), list), "'username' field is missing"),
+            "bare": (with_user({"role": "admin"}), "'username' field is missing"),
+            "roleless": (with_user(without("role")), "user carol: the user was ignored because the 'role' field"),
+            "anchor": ({"log": self.text, "anchors": anchors}, "'certificate' field is missing")})
+
     def test_admin_key_list_is_not_attributed_to_a_user_without_keys(self):
         def page(*keys):
             return json.dumps({"data": {"matched_keys": keys, "total_key_count": len(keys)}})
