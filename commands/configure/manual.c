@@ -22,5 +22,7 @@ const struct manual_section manual_sections[MANUAL_SECTIONS] = {
 	"--hsm-ca-cert. If your private client directory doesn't contain this file, the file under "
 	"the installation prefix is used.\n"
 	"run/cloudhsm-cli.log\tThe default log file, which --log-file overrides. If logs are "
-	"rotated, a timestamp is appended to the name, as in cloudhsm-cli.log.2026-11-20."},
+	"rotated, a timestamp is appended to the name, as in cloudhsm-cli.log.2026-11-20. When a "
+	"log file reaches 16 MiB, localhsm appends .1 to its name and starts a new file. Only the "
+	"most recent .1 file is kept. This limit doesn't apply if the log file is a symbolic link."},
 };

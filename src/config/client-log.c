@@ -14,12 +14,16 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #define FILE_MODE 0600
+/* A log file of this size is renamed with FULL_SUFFIX, and replaces the previous full file. */
+#define FILE_SIZE_MAX (16L * 1024 * 1024)
+#define FULL_SUFFIX ".1"
 
 static const char cannot_write[] =
     "Error writing to log file. Logging is disabled. Check the log_file setting in the "
@@ -37,6 +41,7 @@ struct client_log {
 	char *other_path;        /* where it goes when it cannot be written there; NULL: nowhere */
 	char suffix[TIME_TEXT_SIZE]; /* of the file that is open, or could not be opened */
 	struct descriptor *file;
+	struct bytes file_path; /* Path of 'file', including the suffix. */
 };
 
 /* What the name of the file ends in at that time. A week is named by the Sunday it begins with. */
@@ -87,6 +92,7 @@ static void close_file(struct client_log *log)
 {
 	descriptor_close(log->file);
 	log->file = NULL;
+	bytes_done(&log->file_path);
 }
 
 /* Opens the file of log->suffix behind a path. */
@@ -99,7 +105,10 @@ static void open_log(struct client_log *log, const char *path_without_suffix, in
 	if (!bytes_failed(&path))
 		log->file =
 		    open_below(bytes_text(&path), log->has_owner ? &log->owner : NULL, more_flags);
-	bytes_done(&path);
+	if (log->file)
+		log->file_path = path;
+	else
+		bytes_done(&path);
 }
 
 /* Has the file of that time open, if it can be opened: it is tried once for each name. */
@@ -120,6 +129,29 @@ static void rotate(struct client_log *log, int64_t now, bool reopens)
 	open_log(log, log->path, log->other_path ? O_NOFOLLOW : 0);
 	if (!log->file && log->other_path)
 		open_log(log, log->other_path, 0);
+}
+
+/*
+ * Returns true if the open file is full, so the caller must open the log again. Also renames the
+ * full file, unless another process has already done so. A symbolic link is never renamed, because
+ * its target can be a file such as /dev/stdout.
+ */
+static bool retire_full_file(const struct client_log *log)
+{
+	const char *path = bytes_text(&log->file_path);
+	struct bytes new_path = BYTES_INIT;
+	struct stat opened, named;
+
+	if (fstat(descriptor_fd(log->file), &opened) != 0 || !S_ISREG(opened.st_mode) ||
+	    opened.st_size < FILE_SIZE_MAX)
+		return false;
+	if (lstat(path, &named) != 0 || named.st_dev != opened.st_dev || named.st_ino != opened.st_ino)
+		return true;
+	bytes_append_format(&new_path, "%s" FULL_SUFFIX, path);
+	if (!bytes_failed(&new_path))
+		(void)rename(path, bytes_text(&new_path));
+	bytes_done(&new_path);
+	return true;
 }
 
 char *config_log_path(const struct config *config)
@@ -241,7 +273,7 @@ void client_log_write(
 	now = log->clock.now(log->clock.context);
 	/* A child opens the file again, and so does an application that has closed it. */
 	if (log->type == CONFIG_LOG_FILE)
-		rotate(log, now, log->file && !descriptor_verify(log->file));
+		rotate(log, now, log->file && (!descriptor_verify(log->file) || retire_full_file(log)));
 	fd = log->type == CONFIG_LOG_TERM ? STDERR_FILENO : descriptor_fd(log->file);
 	if (fd >= 0) {
 		append_line(log, &line, now, level, module, message);

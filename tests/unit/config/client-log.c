@@ -120,6 +120,36 @@ START_TEST(line_has_time_level_process_and_place)
 }
 END_TEST
 
+START_TEST(full_file_is_renamed_once_by_all_writers)
+{
+	const off_t limit = (off_t)16 * 1024 * 1024;
+	struct config *config = configure("never", "info");
+	struct client_log *logs[] = {open_log(config), open_log(config)};
+	char *path = path_join(host, "run/cloudhsm-cli.log");
+	char *full_path = path_join(host, "run/cloudhsm-cli.log.1");
+	struct stat status;
+	char expected[256];
+
+	(void)snprintf(expected, sizeof(expected),
+	    "2026-11-20T16:08:01.123456Z ERROR [%ld] m: first\n"
+	    "2026-11-20T16:08:01.123456Z ERROR [%ld] m: second\n",
+	    (long)getpid(), (long)getpid());
+	for (off_t size = limit; size <= limit + 1; size++) {
+		ck_assert_int_eq(truncate(path, size), 0);
+		client_log_write(logs[0], LOG_LEVEL_ERROR, "m", "first");
+		client_log_write(logs[1], LOG_LEVEL_ERROR, "m", "second");
+		check_log("run/cloudhsm-cli.log", expected);
+		ck_assert_int_eq(stat(full_path, &status), 0);
+		ck_assert_int_eq(status.st_size, size);
+	}
+	client_log_close(logs[0]);
+	client_log_close(logs[1]);
+	config_free(config);
+	free(path);
+	free(full_path);
+}
+END_TEST
+
 START_TEST(message_stays_one_line)
 {
 	struct config *config = configure("never", "trace");
@@ -303,6 +333,7 @@ int main(void)
 	tcase_add_test(tests, message_stays_one_line);
 	tcase_add_loop_test(tests, rotation_begins_a_file, 0, (int)ARRAY_LENGTH(rotations));
 	tcase_add_test(tests, lines_are_appended);
+	tcase_add_test(tests, full_file_is_renamed_once_by_all_writers);
 	tcase_add_test(tests, relative_file_lies_below_the_host);
 	tcase_add_test(tests, log_that_cannot_be_written_warns_and_drops);
 	tcase_add_test(tests, log_goes_to_the_other_place);
