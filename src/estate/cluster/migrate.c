@@ -20,8 +20,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A client must have connected in this period, and all that did must have had SDK 5.9 or later. */
+/*
+ * According to hsm1-to-hsm2-migration in the CloudHSM User Guide, a client must have connected
+ * within CLIENT_WINDOW, and every such client must have used SDK 5.9 or later. A cluster that has
+ * had no connection for EXEMPT_AFTER doesn't need a recent client.
+ */
 #define CLIENT_WINDOW (7 * USEC_PER_DAY)
+#define EXEMPT_AFTER (14 * USEC_PER_DAY)
 
 int estate_limit_writes(
     struct estate *estate, const struct hsm_row *hsm, bool limited, struct error *err)
@@ -142,8 +147,9 @@ int estate_record_client(
 }
 
 /*
- * Whether no client is logged in, and none has connected in the window before began. A cluster that
- * is no clone had one when it was activated, but that connection is not recorded.
+ * Sets *is_idle if the cluster has been unused for too long to migrate, but not for long enough to
+ * be exempt. A cluster that isn't a clone had a client when it was activated, but that connection
+ * is not recorded. A clone that was never used becomes exempt 14 days after its creation.
  */
 static int find_idle(struct estate *estate, const struct cluster_row *cluster, int64_t began,
     bool *is_idle, struct error *err)
@@ -162,7 +168,8 @@ static int find_idle(struct estate *estate, const struct cluster_row *cluster, i
 		rc = store_login_count(estate->store, hsms[i].partition, &logins, err);
 	}
 	free(hsms);
-	*is_idle = logins == 0 && used <= began - CLIENT_WINDOW;
+	*is_idle = logins == 0 && used <= began - CLIENT_WINDOW &&
+		   (used != 0 ? used : cluster->created) > began - EXEMPT_AFTER;
 	return rc;
 }
 

@@ -293,6 +293,12 @@ class Leniencies(LabTest):
             session.must(f"login --username admin --role admin --password {lab.PASSWORD}")
             self.assertWorks(estate, TRIGGERS["IDLE_MIGRATION"][1])
 
+    def test_a_cluster_that_was_idle_for_14_days_can_migrate(self):
+        migration = TRIGGERS["IDLE_MIGRATION"][1]
+        self.assertWorks(self.estate("hsm1", "on"), migration.replace("--by 8d", "--by 14d"))
+        result = run(self.estate("hsm1", "on"), migration.replace("--by 8d", "--by 13d"))
+        self.assertIn("no client has connected", result.stdout)
+
     def test_running_library_sees_a_change_of_strict_mode(self):
         estate = self.estate("hsm1", "off")
         result = run(estate, "des3 encrypt encrypt on encrypt decrypt off encrypt")

@@ -272,7 +272,8 @@ static void note_in_place(struct planner *planner)
 	plan_note_client_upgrade(planner);
 	plan_note(planner, NOTE_PREREQUISITE,
 	    "Check the cluster's recent client activity. At least one client must have connected "
-	    "in the last 7 days. Every client that connected during that time must have used "
+	    "in the last 7 days, unless the cluster has had no connection for 14 days. Every "
+	    "client that connected in the last 7 days must have used "
 	    "Client SDK 5.9 or later. Clients that verify ECDSA signatures need version 5.13 or "
 	    "later. Also make sure that no client uses a deprecated mechanism. If these conditions "
 	    "aren't met, AWS may reject or roll back the migration.");
