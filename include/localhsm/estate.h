@@ -499,6 +499,8 @@ MUST_CHECK int estate_trust_anchor(
  * Must be called inside a transaction.
  */
 MUST_CHECK int estate_kms_lag(struct estate *estate, int64_t *duration, struct error *err);
+/* Works like estate_kms_lag(), but gets the duration of an on-demand key rotation. */
+MUST_CHECK int estate_kms_rotation_lag(struct estate *estate, int64_t *duration, struct error *err);
 
 struct cluster_key_store {
 	/* ID of the KMS custom key store, or "" if the cluster has none. */

@@ -21,6 +21,7 @@ static const int64_t realistic[] = {
     [LAG_HSM_MODIFY] = 1800 * USEC_PER_SEC,
     [LAG_CLASSIC_SETUP] = 900 * USEC_PER_SEC,
     [LAG_KMS_TRANSITION] = 10 * USEC_PER_SEC,
+    [LAG_KMS_ROTATION] = 60 * USEC_PER_SEC,
 };
 
 static bool is_measured(enum lag lag)
@@ -64,6 +65,11 @@ int estate_classic_lag(struct estate *estate, bool is_deletion, int64_t *lasts, 
 int estate_kms_lag(struct estate *estate, int64_t *lasts, struct error *err)
 {
 	return estate_lag(estate, LAG_KMS_TRANSITION, lasts, err);
+}
+
+int estate_kms_rotation_lag(struct estate *estate, int64_t *duration, struct error *err)
+{
+	return estate_lag(estate, LAG_KMS_ROTATION, duration, err);
 }
 
 int estate_after(struct estate *estate, enum lag lag, enum task_kind kind, const char *resource_id,

@@ -197,6 +197,7 @@ enum lag {
 	LAG_HSM_MODIFY,
 	LAG_CLASSIC_SETUP,
 	LAG_KMS_TRANSITION,
+	LAG_KMS_ROTATION,
 };
 /* Returns the estimated time that an operation takes on AWS, in microseconds. */
 int64_t estate_lag_realistic(enum lag lag);

@@ -20,12 +20,60 @@
 #define RESOURCE_PREFIX "kms-"
 #define RESOURCE RESOURCE_PREFIX "%" PRId64
 
-int kms_rotate(struct store *store, struct kms_key *key, bool on_demand, struct error *err)
+/*
+ * Generates new material for a symmetric key. The old material is kept, so that existing
+ * ciphertexts can still be decrypted.
+ */
+static int rotate(struct store *store, struct kms_key *key, bool on_demand, struct error *err)
 {
 	struct kms_material template = {.on_demand = on_demand};
 	int rc = store_stamp(store, 0, &template.rotated, err);
 
 	return rc == 0 ? kms_material_generate(store, key, &template, err) : rc;
+}
+
+/*
+ * Makes the pending imported material the current material. Does nothing if that material was
+ * deleted or expired in any Region while the rotation was in progress.
+ */
+static int rotate_to_imported(struct store *store, struct kms_key *key, struct error *err)
+{
+	struct kms_material pending;
+	bool found = false, is_ready = false;
+	int rc = kms_material_pending(store, key, &pending, &found, err);
+
+	if (rc != 0 || !found)
+		return rc;
+	rc = kms_material_in_all_regions(store, key, pending.id, &is_ready, err);
+	if (rc == 0 && is_ready)
+		rc = kms_material_promote(store, key, &pending, err);
+	kms_material_done(&pending);
+	return rc;
+}
+
+static int complete_on_demand(struct store *store, struct kms_key *key, struct error *err)
+{
+	key->on_demand_start = key->on_demand_end = 0;
+	return key->origin == KMS_ORIGIN_EXTERNAL ? rotate_to_imported(store, key, err)
+						  : rotate(store, key, true, err);
+}
+
+/* Follows "Perform on-demand key rotation" (rotating-keys-on-demand) in the KMS Developer Guide. */
+int kms_rotate_on_demand(
+    struct store *store, struct kms_key *key, int64_t duration, struct error *err)
+{
+	if (duration == 0)
+		return complete_on_demand(store, key, err);
+	if (key->on_demand_end != 0)
+		return 0;
+	key->on_demand_end = store_monotonic_now(store) + duration;
+	return store_stamp(store, 0, &key->on_demand_start, err);
+}
+
+/* Returns 0 for replica keys, because they are rotated along with their primary key. */
+static int64_t on_demand_end_time(const struct kms_key *key)
+{
+	return key->is_replica ? 0 : key->on_demand_end;
 }
 
 static void keep_earliest(int64_t time, int64_t *next)
@@ -72,6 +120,7 @@ int kms_schedule_task(struct store *store, const struct kms_key *key, struct err
 	rc = key->origin == KMS_ORIGIN_EXTERNAL ? next_expiry(store, key, &next, err) : 0;
 	keep_earliest(key->deletion, &next);
 	keep_earliest(key->transition_end, &next);
+	keep_earliest(on_demand_end_time(key), &next);
 	(void)snprintf(resource, sizeof(resource), RESOURCE, key->number);
 	if (rc != 0)
 		return rc;
@@ -163,10 +212,12 @@ static int run_due_events(struct store *store, struct kms_key *key, struct error
 		key->transition = KMS_STEADY;
 		key->transition_end = 0;
 	}
-	if (key->origin == KMS_ORIGIN_EXTERNAL)
+	if (on_demand_end_time(key) != 0 && on_demand_end_time(key) <= now)
+		rc = complete_on_demand(store, key, err);
+	if (rc == 0 && key->origin == KMS_ORIGIN_EXTERNAL)
 		rc = expire(store, key, now, err);
 	if (rc == 0 && next_rotation_time(key) != 0 && next_rotation_time(key) <= now) {
-		rc = kms_rotate(store, key, false, err);
+		rc = rotate(store, key, false, err);
 		if (rc == 0)
 			rc = store_stamp(
 			    store, (int64_t)key->rotation_days * KMS_DAY, &key->next_rotation, err);

@@ -52,6 +52,8 @@ static void write_key(const struct kms_key *key, struct bytes *record)
 	bytes_append_u32(record, (uint32_t)key->transition);
 	bytes_append_u64(record, (uint64_t)key->transition_end);
 	bytes_append_u64(record, key->deletion_days);
+	bytes_append_u64(record, (uint64_t)key->on_demand_start);
+	bytes_append_u64(record, (uint64_t)key->on_demand_end);
 }
 
 static int damaged(struct error *err)
@@ -99,6 +101,10 @@ static int read_key(const struct kms_row *row, struct kms_key *key, struct error
 	}
 	if (!bytes_reader_at_end(&reader))
 		read_schema_10_fields(&reader, key);
+	if (!bytes_reader_at_end(&reader)) {
+		key->on_demand_start = (int64_t)bytes_read_u64(&reader);
+		key->on_demand_end = (int64_t)bytes_read_u64(&reader);
+	}
 	if (reader.failed || key->transition >= KMS_TRANSITIONS || key->spec >= KMS_SPECS ||
 	    key->usage >= KMS_USAGES || key->origin >= KMS_ORIGINS)
 		return damaged(err);

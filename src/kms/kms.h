@@ -95,6 +95,8 @@ struct kms_key {
 	int64_t created, deletion;
 	uint64_t rotation_days; /* Rotation period, or 0 if automatic rotation is off. */
 	int64_t next_rotation;
+	/* Start and end of the on-demand rotation that is in progress, or 0 if there is none. */
+	int64_t on_demand_start, on_demand_end;
 	char *description; /* NULL if the description is empty. */
 	/* SubjectPublicKeyInfo of a key pair. It is empty for secret keys. */
 	struct bytes public_key;
@@ -562,11 +564,12 @@ MUST_CHECK int kms_record_event(struct store *store, const char *name, const str
 /* Timed events (due.c). */
 
 /*
- * Generates new material for a symmetric key. The old material is kept, so that existing
- * ciphertexts can still be decrypted.
+ * Starts an on-demand rotation that completes after 'duration' microseconds, or immediately if
+ * 'duration' is 0. Until then, the key uses its current material. If a rotation is already in
+ * progress, no second rotation is started. The caller must then call kms_key_put().
  */
-MUST_CHECK int kms_rotate(
-    struct store *store, struct kms_key *key, bool on_demand, struct error *err);
+MUST_CHECK int kms_rotate_on_demand(
+    struct store *store, struct kms_key *key, int64_t duration, struct error *err);
 /*
  * Schedules the key for deletion in 'days' days. For a primary key that has replicas, the waiting
  * period starts when the last replica is deleted.

@@ -68,8 +68,10 @@ int kms_check_primary(const struct kms_key *key, struct error *err)
 	if (kms_is_primary(key))
 		return 0;
 	kms_arn(key, arn);
-	error_raise_known(err, ERR_KMS_UNSUPPORTED, "%s is not a multi-region primary key.", arn);
-	return key->is_replica ? ERR_KMS_UNSUPPORTED : kms_apply_exception_guess(err);
+	if (key->is_replica)
+		return error_raise_known(
+		    err, ERR_KMS_UNSUPPORTED, "%s is not a multi-region primary key.", arn);
+	return error_raise_known(err, ERR_KMS_UNSUPPORTED, "%s is not a multi-region key.", arn);
 }
 
 static int synchronize_replica(
@@ -79,6 +81,8 @@ static int synchronize_replica(
 
 	replica->rotation_days = primary->rotation_days;
 	replica->next_rotation = primary->next_rotation;
+	replica->on_demand_start = primary->on_demand_start;
+	replica->on_demand_end = primary->on_demand_end;
 	return rc == 0 ? kms_key_put(store, replica, err) : rc;
 }
 

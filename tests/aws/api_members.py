@@ -42,7 +42,7 @@ KMS_PROBES = {
     "Limit": (1, "NextMarker"),
     "Marker": ("x", "InvalidMarker"),
     "Policy": ("{", "MalformedPolicyDocument"),
-    "PolicyName": ("other", "NotFoundException"),
+    "PolicyName": ("other", "ValidationException"),
     "Recipient": ({"KeyEncryptionAlgorithm": "RSAES_OAEP_SHA_256"}, "not simulate"),
     "Tags": ([{"TagKey": "aws:a", "TagValue": ""}], "TagException"),
 }

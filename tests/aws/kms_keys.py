@@ -198,9 +198,13 @@ class KeyTest(EndpointTest):
         text = '{ "Version":"2012-10-17",\n "Statement" : [ ] }'
         self.kms.put_key_policy(KeyId=key, PolicyName="default", Policy=text)
         self.assertEqual(text, self.kms.get_key_policy(KeyId=key, PolicyName="default")["Policy"])
-        self.refused("NotFoundException", "No such policy exists", self.kms.get_key_policy, KeyId=key, PolicyName="x")
-        self.refused("MalformedPolicyDocumentException", "not a valid JSON document", self.kms.put_key_policy,
-                     KeyId=key, PolicyName="default", Policy="{")
+        get, put = self.kms.get_key_policy, self.kms.put_key_policy
+        self.refused("ValidationException", "Invalid policy name", get, KeyId=key, PolicyName="x")
+        self.refused("ValidationException", "Invalid policy name", put, KeyId=key, PolicyName="x", Policy=text)
+        self.refused("NotFoundException", "No such policy exists", get, KeyId=key, PolicyName="AWS_RAM")
+        self.refused("ValidationException", "only be managed by the RAM service", put, KeyId=key, PolicyName="AWS_RAM",
+                     Policy=text)
+        self.refused("MalformedPolicyDocumentException", None, put, KeyId=key, PolicyName="default", Policy="{")
         self.assertEqual(["default"], self.kms.list_key_policies(KeyId=key)["PolicyNames"])
 
     def test_rotation(self):

@@ -117,7 +117,7 @@ class ReplicaTest(RegionsTest):
                      KeyId=key, ReplicaRegion=TOKYO)
         self.refused("KMSInvalidStateException", f"{arn(key, WEST)} is not a multi-Region primary key.",
                      self.west.update_primary_region, KeyId=key, PrimaryRegion=WEST)
-        self.refused(UNSUPPORTED, "primary key", replicate, KeyId=self.make()[0], ReplicaRegion=TOKYO)
+        self.refused(UNSUPPORTED, "is not a multi-region key.", replicate, KeyId=self.make()[0], ReplicaRegion=TOKYO)
         self.refused("NotFoundException", f"no replica key in {TOKYO}", move, KeyId=key, PrimaryRegion=TOKYO)
         self.west.disable_key(KeyId=key)
         self.refused("DisabledException", arn(key, WEST), move, KeyId=key, PrimaryRegion=WEST)
@@ -210,6 +210,26 @@ class TransitionTest(RegionsTest):
         self.assertEqual(["REPLICA", "PRIMARY"], [
             self.describe(key, region)["MultiRegionConfiguration"]["MultiRegionKeyType"] for region in (HOME, WEST)])
 
+    def test_on_demand_rotation_takes_time_and_survives_a_change_of_primary(self):
+        def materials():
+            return {self.describe(key, region)["CurrentKeyMaterialId"] for region in (HOME, WEST)}
+
+        self.estate.lab_command("set", "lag", "realistic")
+        key = self.replicated(WEST)
+        self.pass_time("10s")
+        old, = materials()
+        for _ in range(2):
+            self.call("RotateKeyOnDemand", KeyId=key)
+        self.assertEqual({old}, materials())
+        self.assertIn("OnDemandRotationStartDate", self.call("GetKeyRotationStatus", KeyId=key))
+        self.assertEqual([], self.call("ListKeyRotations", KeyId=key)["Rotations"])
+        self.kms.update_primary_region(KeyId=key, PrimaryRegion=WEST)
+        self.pass_time("1m")
+        rotation, = self.call("ListKeyRotations", KeyId=key)["Rotations"]
+        self.assertEqual(("ON_DEMAND", {rotation["KeyMaterialId"]}), (rotation["RotationType"], materials()))
+        self.assertNotIn(old, materials())
+        self.assertNotIn("OnDemandRotationStartDate", self.call("GetKeyRotationStatus", KeyId=key))
+
 
 class ImportTest(RegionsTest):
     def wrapped(self, key, region, material):
@@ -271,6 +291,21 @@ class ImportTest(RegionsTest):
         self.kms.update_primary_region(KeyId=key, PrimaryRegion=WEST)
         self.all_refused("is updating.", key, HOME, refused)
         self.call("ImportKeyMaterial", **at_home)
+
+    def test_rotation_to_imported_material_takes_time_with_realistic_lag(self):
+        key = self.replicated(Origin="EXTERNAL")
+        old = self.bring(key, HOME, os.urandom(32))
+        self.estate.lab_command("set", "lag", "realistic")
+        self.addCleanup(self.estate.lab_command, "set", "lag", "none")
+        for is_deleted in True, False:
+            new = self.bring(key, HOME, os.urandom(32), ImportType="NEW_KEY_MATERIAL")
+            self.call("RotateKeyOnDemand", KeyId=key)
+            self.assertEqual(old, self.describe(key)["CurrentKeyMaterialId"])
+            if is_deleted:
+                self.call("DeleteImportedKeyMaterial", KeyId=key, KeyMaterialId=new)
+            self.pass_time("1m")
+            self.assertEqual(old if is_deleted else new, self.describe(key)["CurrentKeyMaterialId"])
+            self.assertNotIn("OnDemandRotationStartDate", self.call("GetKeyRotationStatus", KeyId=key))
 
     def test_rotation_requires_the_new_material_in_every_region(self):
         key, first, second = self.replicated(Origin="EXTERNAL"), os.urandom(32), os.urandom(32)

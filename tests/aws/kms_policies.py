@@ -65,8 +65,8 @@ LOCKING = [
 ]
 
 MALFORMED = [
-    ({}, "no Statement"),
-    (policy(), "no Statement"),
+    ({}, None),
+    (policy(), None),
     (policy("text"), "not an object"),
     ({**policy(allow()), "Version": "2020-01-01"}, "an invalid Version"),
     (policy(allow(Effect=None)), "no Effect"),

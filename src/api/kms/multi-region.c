@@ -37,13 +37,10 @@ static int check_is_primary(const struct kms_key *key, struct error *err)
 {
 	char arn[KMS_ARN_SIZE];
 
-	if (kms_is_primary(key))
-		return 0;
+	if (!key->is_replica)
+		return kms_check_primary(key, err);
 	kms_arn(key, arn);
-	if (kms_is_multi_region(key))
-		return error_raise_known(
-		    err, ERR_KMS_STATE, "%s is not a multi-Region primary key.", arn);
-	return error_raise_known(err, ERR_KMS_UNSUPPORTED, "%s is not a multi-region key.", arn);
+	return error_raise_known(err, ERR_KMS_STATE, "%s is not a multi-Region primary key.", arn);
 }
 
 /*

@@ -180,11 +180,14 @@ int policy_check_form(
 {
 	const struct json_reader reader = {refuse_fault, err, JSON_STRICT};
 	const struct json *list = NULL;
-	int rc =
-	    json_read_object(&reader, policy, policy_fields, ARRAY_LENGTH(policy_fields), &list);
+	int rc;
 
-	if (rc == 0 && !policy_first(list))
-		return refuse("Policy contains no Statement.", err);
+	if (!policy_first(json_member(policy, "Statement"))) {
+		error_raise_known(err, ERR_KMS_POLICY, "%s", "");
+		error_advise(err, "The policy must contain at least one statement.");
+		return ERR_KMS_POLICY;
+	}
+	rc = json_read_object(&reader, policy, policy_fields, ARRAY_LENGTH(policy_fields), &list);
 	for (const struct json *at = policy_first(list); rc == 0 && at; at = policy_next(list, at))
 		rc = check_statement(at, request, err);
 	return rc;

@@ -96,7 +96,7 @@ int kms_check_policy(
     struct estate *estate, const struct json *input, const struct kms_key *key, struct error *err)
 {
 	const char *text = input_text(input, "Policy");
-	char reason[160] = "it is no object";
+	char reason[160] = "it is not an object";
 	struct json *policy;
 	int rc;
 
@@ -105,8 +105,9 @@ int kms_check_policy(
 	policy = json_parse(text, strlen(text), reason, sizeof(reason));
 	if (!policy || json_type_of(policy) != JSON_OBJECT) {
 		json_free(policy);
-		return error_raisef(
-		    err, ERR_KMS_POLICY, "The policy is not a valid JSON document: %s", reason);
+		error_raise_known(err, ERR_KMS_POLICY, "%s", "");
+		error_advise(err, "The policy is not a valid JSON document: %s.", reason);
+		return ERR_KMS_POLICY;
 	}
 	rc = check_as_aws(estate, input, policy, key, err);
 	json_free(policy);
@@ -118,13 +119,22 @@ int kms_check_policy(
 	return 0;
 }
 
-static int check_name(const struct json *input, struct error *err)
+/*
+ * Rejects every policy name except "default". According to the API reference for GetKeyPolicy and
+ * PutKeyPolicy, the name "AWS_RAM" is also valid, but only AWS RAM can create that policy.
+ */
+static int check_name(const struct json *input, bool is_write, struct error *err)
 {
 	const char *given = input_text(input, "PolicyName");
 
-	return !given || strcmp(given, "default") == 0
-		   ? 0
-		   : error_raise_known(err, ERR_API_NOT_FOUND, "%s", "No such policy exists");
+	if (!given || strcmp(given, "default") == 0)
+		return 0;
+	if (strcmp(given, "AWS_RAM") != 0)
+		return error_raise_known(err, ERR_API_INVALID_REQUEST, "%s", "Invalid policy name");
+	if (!is_write)
+		return error_raise_known(err, ERR_API_NOT_FOUND, "%s", "No such policy exists");
+	return error_raise_known(err, ERR_API_INVALID_REQUEST, "%s",
+	    "The AWS_RAM policy can only be managed by the RAM service.");
 }
 
 static int default_policy(const struct kms_key *key, char **policy, struct error *err)
@@ -163,7 +173,7 @@ static int get_policy(
 	int rc = find(estate, input, &policy, err);
 
 	if (rc == 0)
-		rc = check_name(input, err);
+		rc = check_name(input, false, err);
 	if (rc == 0) {
 		json_write_text(answer, "Policy", policy);
 		json_write_text(answer, "PolicyName", "default");
@@ -177,7 +187,7 @@ static int put_policy(struct estate *estate, const struct json *input,
 {
 	const char *policy = input_text(input, "Policy");
 	struct kms_key key;
-	int rc = check_name(input, err);
+	int rc = check_name(input, true, err);
 
 	if (rc != 0)
 		return rc;

@@ -130,6 +130,9 @@ static int rotation_status(
 		json_write_unsigned(answer, "RotationPeriodInDays", key.rotation_days);
 		kms_put_time(answer, "NextRotationDate", estate_store(estate), key.next_rotation);
 	}
+	if (key.on_demand_end != 0)
+		kms_put_time(
+		    answer, "OnDemandRotationStartDate", estate_store(estate), key.on_demand_start);
 	return kms_end_read(estate, 0, &key);
 }
 
@@ -156,7 +159,8 @@ static int check_count(struct store *store, const struct kms_key *key, struct er
 	return rc;
 }
 
-static int rotate_to_imported(struct store *store, struct kms_key *key, struct error *err)
+/* Checks that new material has been imported into the key in every Region. */
+static int check_new_material(struct store *store, const struct kms_key *key, struct error *err)
 {
 	struct kms_material pending;
 	char arn[KMS_ARN_SIZE];
@@ -177,8 +181,6 @@ static int rotate_to_imported(struct store *store, struct kms_key *key, struct e
 		    arn, pending.id);
 		rc = kms_apply_exception_guess(err);
 	}
-	if (rc == 0)
-		rc = kms_material_promote(store, key, &pending, err);
 	kms_material_done(&pending);
 	return rc;
 }
@@ -188,15 +190,19 @@ static int rotate_on_demand(
 {
 	struct store *store = estate_store(estate);
 	struct kms_key key;
+	int64_t duration = 0;
 	int rc = kms_begin(estate, input, KMS_ACTIONS, &key, err);
 
 	if (rc == 0)
 		rc = check_rotation(&key, ROTATE_NOW, err);
 	if (rc == 0)
 		rc = check_count(store, &key, err);
+	if (rc == 0 && key.origin == KMS_ORIGIN_EXTERNAL)
+		rc = check_new_material(store, &key, err);
 	if (rc == 0)
-		rc = key.origin == KMS_ORIGIN_EXTERNAL ? rotate_to_imported(store, &key, err)
-						       : kms_rotate(store, &key, true, err);
+		rc = estate_kms_rotation_lag(estate, &duration, err);
+	if (rc == 0)
+		rc = kms_rotate_on_demand(store, &key, duration, err);
 	if (rc == 0)
 		rc = kms_key_put(store, &key, err);
 	if (rc == 0)

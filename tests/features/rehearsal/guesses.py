@@ -71,7 +71,8 @@ TRIGGERS = {
     "MTLS_WITHOUT_ANCHOR": ("certificates", "admin user list", f"{WITH_CERTIFICATE}; admin user list"),
     "THROTTLING": ("sdk3", "localhsm fault set --kind throttled --requests 1; alice logout", "alice key list"),
     "LOST_ANSWER": ("keys", "localhsm fault set --kind lost-answer --requests 1; alice key list", "aes lost"),
-    "PARTIAL_CHANGE": ("keys", "fault_on_one refuses; aes short-lived --session", "aes partial"),
+    "PARTIAL_CHANGE": ("keys", "fault_on_one refuses; aes short-lived --session; "
+                       "admin user create --username carol --role crypto-user --password $P", "aes partial"),
     "PARTIAL_KEY": ("keys", "fault_on_one refuses; set_attribute alice data sign false", "aes partial"),
     "AUDIT_NAMES": ("keys", "localhsm audit-log --cluster-id $SOURCE",
                     "register admin admin; localhsm audit-log --cluster-id $SOURCE"),
@@ -151,7 +152,9 @@ TRIGGERS = {
     "KMS_IMPORT_MESSAGES": ("keys", "openssl rand -out f 32; "
                             "kms_import HMAC_256 GENERATE_VERIFY_MAC RSAES_OAEP_SHA_1 f",
                             "kms_import HMAC_512 GENERATE_VERIFY_MAC RSAES_OAEP_SHA_1 f"),
-    "KMS_MULTI_REGION_REFUSALS": ("keys", "kms_replicate --multi-region", "kms_replicate --no-multi-region"),
+    "KMS_MULTI_REGION_REFUSALS": ("keys", "kms_replicate --multi-region eu-west-1; "
+                                  "kms_replicate --no-multi-region eu-west-1",
+                                  "kms_replicate --multi-region us-gov-west-1"),
     "KMS_ROTATION_RESTARTS": ("keys", "key=$(localhsm kms create-key --query KeyMetadata.KeyId --output text); "
                               "localhsm kms enable-key-rotation --key-id $key",
                               "localhsm kms enable-key-rotation --key-id "
@@ -326,7 +329,7 @@ OTHER_ANSWERS = {
     "API_MESSAGE": (r"CloudHsmResourceNotFoundException.*: Declined",),
     "KMS_ED25519": ("UnsupportedOperationException",),
     "KMS_SECRETS_BY_OAEP": ("ImportToken", "cat parameters"),
-    "KMS_MULTI_REGION_REFUSALS": ("ValidationException.*not a multi-region primary key",),
+    "KMS_MULTI_REGION_REFUSALS": ("ValidationException.*not a Region of the AWS partition",),
     "KMS_ROTATION_RESTARTS": ("^the date stays", "rotation_date_after_a_day"),
     "KMS_POLICY_CONDITIONS": ("MalformedPolicyDocumentException",),
     "PKCS11_LATE_REFUSAL": ("CKR_FUNCTION_FAILED",),

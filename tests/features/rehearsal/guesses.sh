@@ -108,9 +108,9 @@ kms_import() {
 	localhsm kms import-key-material --key-id "$id" --encrypted-key-material fileb://wrapped \
 		--import-token "$(jq -r .ImportToken parameters)" --expiration-model KEY_MATERIAL_DOES_NOT_EXPIRE
 }
-# kms_replicate OPTION: creates a KMS key with OPTION, and replicates the key to another Region.
+# kms_replicate OPTION REGION: creates a KMS key with OPTION, and replicates the key to REGION.
 kms_replicate() {
-	localhsm kms replicate-key --replica-region eu-west-1 \
+	localhsm kms replicate-key --replica-region "$2" \
 		--key-id "$(localhsm kms create-key "$1" --query KeyMetadata.KeyId --output text)"
 }
 # key_with_condition KEY VALUE: creates a KMS key whose policy allows all actions if condition KEY equals VALUE.
