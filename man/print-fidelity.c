@@ -48,7 +48,11 @@ static void print_guess(enum guess_id id, struct bytes *out)
 {
 	bytes_append_text(out, ".It\n");
 	man_sentences(guess_text(id), out);
-	if (guess_is_standing(id))
+	if (guess_is_documented(id))
+		bytes_append_text(out,
+		    "This behavior is no longer a guess, so reports omit it and the drill\n"
+		    "tries no alternative.\n");
+	else if (guess_is_standing(id))
 		bytes_append_text(
 		    out, "This guess isn't listed in the output of 'localhsm report'.\n");
 	if (guess_alternative(id)) {

@@ -205,7 +205,7 @@ static void append_guesses(const struct program *program, struct bytes *out)
 	struct bytes list = BYTES_INIT;
 
 	for (enum guess_id id = 0; id < GUESS_COUNT; id++) {
-		if (strcmp(guess_page(id), program->name) == 0)
+		if (!guess_is_documented(id) && strcmp(guess_page(id), program->name) == 0)
 			bytes_append_format(
 			    &list, "%s- %s", list.len > 0 ? "\n" : "", guess_text(id));
 	}

@@ -240,6 +240,7 @@ static int check(const struct args *args, struct error *err)
 		if (is_given(args, flags[i].on) && is_given(args, flags[i].off))
 			return exclude(flags[i].on, flags[i].off, err);
 	}
+	/* See configure-tool-params5 in the CloudHSM User Guide. */
 	for (size_t i = OPT_ENDPOINT; i <= OPT_REGION; i++) {
 		if (args_has(args, (unsigned)i) && !args_has(args, OPT_CLUSTER_ID))
 			return error_raisef(err, ERR_USAGE,

@@ -39,9 +39,11 @@ const char *guess_alternative(enum guess_id id);
 /*
  * Returns true if 'localhsm report' never lists this guess. A guess is left out if it always
  * applies, or if localhsm can't detect when a command depends on it. These guesses are marked
- * STANDING in guesses.def.
+ * STANDING in guesses.def. Documented guesses are also left out.
  */
 bool guess_is_standing(enum guess_id id);
+/* Returns true if AWS's documentation has settled this guess, and rules out its alternative. */
+bool guess_is_documented(enum guess_id id);
 /* Returns the name of the program, such as "cloudhsm-cli", whose man page lists this guess. */
 const char *guess_page(enum guess_id id);
 

@@ -20,12 +20,13 @@
 #undef AREA
 
 static const struct {
-	bool is_standing;
+	bool is_standing, is_documented;
 	const char *page, *text, *alternative;
 } guesses[GUESS_COUNT] = {
 #define AREA(name, page, title)
-#define RECORDED(name, area, ...) {false, page_of_##area, __VA_ARGS__},
-#define STANDING(name, area, ...) {true, page_of_##area, __VA_ARGS__},
+#define RECORDED(name, area, ...) {false, false, page_of_##area, __VA_ARGS__},
+#define STANDING(name, area, ...) {true, false, page_of_##area, __VA_ARGS__},
+#define DOCUMENTED(name, area, ...) {true, true, page_of_##area, __VA_ARGS__},
 #include "base/guesses.def"
 };
 
@@ -77,6 +78,11 @@ const char *guess_alternative(enum guess_id id)
 bool guess_is_standing(enum guess_id id)
 {
 	return guesses[id].is_standing;
+}
+
+bool guess_is_documented(enum guess_id id)
+{
+	return guesses[id].is_documented;
 }
 
 const char *guess_page(enum guess_id id)

@@ -211,6 +211,12 @@ static bool keeps_partial(const struct fan_out *fan_out, bool is_refused)
 		return true;
 	if (is_refused && !fan_out->faulted && leniency_allows(leniency_of_rollback(fan_out)))
 		return false;
+	/*
+	 * A partial change to a user or a policy remains (CloudHSM User Guide, cluster-synchronization),
+	 * so don't record the guess, which would make the drill try a rollback.
+	 */
+	if (leniency_of_rollback(fan_out) == LENIENCY_ROLLBACK_ON_ALL_HSMS)
+		return !guess_is_other(GUESS_PARTIAL_CHANGE);
 	return guess_holds(GUESS_PARTIAL_CHANGE);
 }
 

@@ -134,6 +134,7 @@ static void fill(struct reply *reply, enum wrap_mechanism mechanism,
 {
 	bool hyphens = mechanism_family(mechanism) == FAMILY_OAEP;
 
+	/* See the example in cloudhsm_cli-key-wrap-rsa-oaep in the CloudHSM User Guide. */
 	if (hyphens && !guess_holds(GUESS_WRAP_RSA_FIELDS)) {
 		hyphens = false;
 		reply_declare(reply, &key_wrap_reply);

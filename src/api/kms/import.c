@@ -49,6 +49,7 @@ static int check_wrapping(const struct kms_key *key, const char *name, const cha
 	if (*wrapping == WRAPPINGS)
 		return error_raisef(
 		    err, ERR_KMS_UNSUPPORTED, "WrappingAlgorithm %s is not supported.", name);
+	/* See importing-keys-get-public-key-and-token in the KMS Developer Guide. */
 	if (import_uses_aes_key_wrap(*wrapping) && !is_private &&
 	    !guess_holds(GUESS_KMS_SECRETS_BY_OAEP))
 		return 0;
@@ -205,6 +206,7 @@ static int check_material(struct kms_key *key, struct secret *material, struct e
 	    key->spec, &(struct key_spec){found.type, found.modulus_bits, .curve = found.curve});
 	if (rc == 0 && !fits)
 		rc = refuse_material("a key of this size or curve", key, err);
+	/* The KMS Developer Guide lists Ed25519 as importable in importing-keys-conceptual. */
 	if (rc == 0 && info->curve == CURVE_ED25519 && !guess_holds(GUESS_KMS_ED25519))
 		rc = error_raisef(err, ERR_KMS_UNSUPPORTED,
 		    "Key material cannot be imported for KeySpec %s.", kms_spec_names[key->spec]);

@@ -5,11 +5,17 @@
 #include "lab/drill/private.h"
 
 #include "base/guess.h"
+#include "base/text.h"
 
 #include <string.h>
 
 static const char *const variant_names[] = {
     [VARIANT_AT_ONCE] = "at-once", [VARIANT_RERUN] = "rerun"};
+
+static bool has_plausible_alternative(enum guess_id id)
+{
+	return guess_alternative(id) && !guess_is_documented(id);
+}
 
 /* Returns true if the request is the first, middle, or last request of its type. */
 static bool is_in_sample(const struct drill_change *change)
@@ -60,7 +66,7 @@ static void add_if_named(struct drill *drill, const struct drill_trial *original
 			add_repetition(drill, original, -1, variant);
 	}
 	for (enum guess_id id = 0; id < GUESS_COUNT; id++) {
-		if (guess_alternative(id) && strcmp(suffix, guess_name(id)) == 0)
+		if (has_plausible_alternative(id) && strcmp(suffix, guess_name(id)) == 0)
 			add_repetition(drill, original, (int)id, VARIANT_NONE);
 	}
 }
@@ -100,6 +106,21 @@ static size_t add_fault_trials(const struct drill_request *request, struct drill
 	return n_skipped;
 }
 
+/* Fails if 'only' names a trial that would simulate an alternative that AWS's guides rule out. */
+static int check_not_documented(const char *only, struct error *err)
+{
+	const char *separator = starts_with(only, "guess:") ? strchr(only, ':') : strchr(only, '+');
+	const int id = separator ? guess_find_line(separator + 1, strlen(separator + 1)) : -1;
+
+	if (id < 0 || id >= GUESS_COUNT || !guess_is_documented((enum guess_id)id))
+		return 0;
+	return error_raisef(err, ERR_RUN,
+	    "There is no trial named '%s', because AWS documents the behavior. %s Remove this "
+	    "trial "
+	    "from --only",
+	    only, guess_text((enum guess_id)id));
+}
+
 /*
  * Adds the first round of trials, each of which injects one fault or reverses one guess.
  * 'request->only' must be NULL or the name of a single trial to add.
@@ -115,13 +136,15 @@ static int add_first_round(const struct setup *setup, const struct drill_request
 	drill->n_skipped = add_fault_trials(request, drill, drill->changes, drill->n_changes);
 	drill->n_skipped_reads = add_fault_trials(request, drill, drill->reads, drill->n_reads);
 	for (enum guess_id id = 0; id < GUESS_COUNT; id++) {
-		if (setup->guesses.has[id] && guess_alternative(id))
+		if (setup->guesses.has[id] && has_plausible_alternative(id))
 			add_if_selected(request, drill,
 			    (struct drill_trial){pool_format(pool, "guess:%s", guess_name(id)),
 				.fault = TRIAL_NO_FAULT, .guess = (int)id});
 	}
 	if (pool->failed || !request->only || drill->n_trials > n_before)
 		return pool_check(pool, err);
+	if (check_not_documented(request->only, err) != 0)
+		return ERR_RUN;
 	if (first)
 		example = pool_format(pool, ". For example, you can specify --only %s:%u:%s",
 		    first->kind, first->ordinal,
@@ -238,7 +261,8 @@ void drill_choose_repetitions(const struct setup *setup, struct drill *drill, bo
 		if (trial.had_pending_work)
 			add_repetition(drill, &trial, -1, VARIANT_AT_ONCE);
 		for (enum guess_id id = 0; id < GUESS_COUNT; id++) {
-			if (trial.guesses.has[id] && !tested.has[id] && guess_alternative(id) &&
+			if (trial.guesses.has[id] && !tested.has[id] &&
+			    has_plausible_alternative(id) &&
 			    (setup->request->tries_all || !is_already_covered(drill, &trial, id)))
 				add_repetition(drill, &trial, (int)id, VARIANT_NONE);
 		}

@@ -107,7 +107,8 @@ static bool depends_on_guess(const struct step *step, const struct guess *guess)
 	if (guess->id == GUESS_CLI_EXIT_STATUS)
 		return step->has_statuses && (kind == KIND_ERROR || kind == KIND_USAGE);
 	if (scopes[guess->id].steps[0] ||
-	    (guess->id < GUESS_COUNT && guess_is_standing((enum guess_id)guess->id)))
+	    (guess->id < GUESS_COUNT && guess_is_standing((enum guess_id)guess->id) &&
+		!guess_is_documented((enum guess_id)guess->id)))
 		return text_is_among(
 		    step->name, scopes[guess->id].steps, ARRAY_LENGTH(scopes->steps));
 	return is_in_journal(step, guess->id);

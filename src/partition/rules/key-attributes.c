@@ -201,6 +201,7 @@ static bool change_is_allowed(const struct partition *partition, const struct ke
 		return false;
 	if (value->attribute == ATTR_WRAP_WITH_TRUSTED && !before)
 		return true;
+	/* See key_attribute_background in the CloudHSM User Guide. */
 	if (value->attribute == ATTR_WRAP_WITH_TRUSTED && !value->flag)
 		return !guess_holds(GUESS_WRAP_WITH_TRUSTED_STAYS);
 	return can_become(&partition->row, store_now(partition->store), key->view.type, value);

@@ -37,6 +37,23 @@ class KnownFaultsTest(DrillCase):
         self.assertEqual([finding["depends-on-guess"] for finding in findings], [False, True])
         self.assertEqual([len(finding["example"].splitlines()) for finding in findings], [2, 2])
 
+    def test_alternatives_that_aws_documentation_rules_out_are_not_tried(self):
+        self.estate.write("import.sh", """set -e
+            key=$(localhsm kms create-key --origin EXTERNAL --key-spec ECC_NIST_EDWARDS25519 \\
+                --key-usage SIGN_VERIFY --query KeyMetadata.KeyId --output text)
+            localhsm kms get-parameters-for-import --key-id "$key" --wrapping-algorithm RSAES_OAEP_SHA_256 \\
+                --wrapping-key-spec RSA_2048 >parameters
+            jq -r .PublicKey parameters | base64 -d >public
+            openssl genpkey -algorithm ed25519 -outform DER |
+                openssl pkeyutl -encrypt -pubin -keyform DER -inkey public -out wrapped \\
+                -pkeyopt rsa_padding_mode:oaep -pkeyopt rsa_oaep_md:sha256 -pkeyopt rsa_mgf1_md:sha256
+            localhsm kms import-key-material --key-id "$key" --import-token "$(jq -r .ImportToken parameters)" \\
+                --encrypted-key-material fileb://wrapped --expiration-model KEY_MATERIAL_DOES_NOT_EXPIRE""")
+        result = self.run_drill("sh import.sh", "--only", "guess:KMS_ED25519")
+        self.assertIn("because AWS documents the behavior", " ".join((result.stdout + result.stderr).split()))
+        result = self.estate.run("localhsm", "run", "--guess", "KMS_ED25519", "--", "sh", "import.sh")
+        self.assertIn("UnsupportedOperationException", result.stderr)
+
     def test_missing_or_empty_output_files_are_detected(self):
         self.estate.write("input", "unchanged")
         data = self.run_drill(f"""echo $$ >log-$$; : >empty; {WRAP} | jq -r '.data.wrapped_key_data? // empty' >wrapped

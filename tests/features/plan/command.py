@@ -141,7 +141,7 @@ class Routes(PlanCase):
         self.assertEqual(rows["signer-public"]["private-key"], rows["signer"]["key-reference"])
         self.assertIn("This affects 2 AES keys", said(plan, "lost"))
         self.assertIn("default hash function for 2 HMAC keys", said(plan, "presumed"))
-        self.assertIn("Ed25519", said(plan, "guesses"))
+        self.assertNotIn("Ed25519", said(plan, "guesses"))
 
         plan, found = kinds("--hmac-hash", "sha512", "--key-usage", "KEY_AGREEMENT")
         self.assertEqual([found.get(label) for label in ("hmac-28", "hmac-128", "both", "signer")], [

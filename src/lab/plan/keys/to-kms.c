@@ -76,10 +76,7 @@ static int step_kms_accepts(struct candidate *candidate, struct error *err UNUSE
 
 static int choose(struct candidate *candidate, const struct kms_import *import, const char *remark)
 {
-	const char *guess = candidate->row->record->spec.curve == CURVE_ED25519
-				? guess_text(GUESS_KMS_ED25519)
-			    : candidate->needs_trust ? guess_text(GUESS_TRUSTED_RSA)
-						     : NULL;
+	const char *guess = candidate->needs_trust ? guess_text(GUESS_TRUSTED_RSA) : NULL;
 
 	candidate->row->kms_spec = import->spec;
 	candidate->row->kms_usage = import->usage;
