@@ -144,8 +144,9 @@ class AwsCliTest(SmallEstate):
         path = self.estate.environment()["PATH"].replace(f"{lab.TOOLS}:", "")
         self.migrate(env={"PATH": path})
         self.assertMigrated()
-        # Ignore the calls of the collect script, which runs last and gets its endpoint from 'localhsm run'.
-        own = self.calls[:max(number for number, call in enumerate(self.calls) if "--endpoint-url" in call)]
+        # Ignore the calls of the collect script, which gets its endpoint from 'localhsm run'. Only that script puts
+        # --region after --output.
+        own = [call for call in self.calls if "--output json --region" not in call]
         self.assertEqual([call for call in own if call.startswith("aws") and "--endpoint-url" not in call], [])
 
     def test_clone(self):
