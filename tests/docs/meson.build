@@ -11,7 +11,6 @@ foreach page, not_run : {
   'docs/drill': 0,
   'docs/faults': 0,
   'docs/fidelity': 0,
-  'docs/from-sdk3': 0,
   'docs/lab': 0,
   'docs/migrating': 1,
   'docs/parity': 1,
