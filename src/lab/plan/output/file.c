@@ -118,6 +118,8 @@ bool plan_is_unedited_script(const struct bytes *script)
 	    "b51c4064d0f48d8068d56476beae48426d99aae6f8c594cb99c66c2e5f5c388a",
 	    /* Digest of scripts/collect in version 0.4.0. */
 	    "91d9b69e93315ece201e1760db144562e8264fad41ff59095e3ccad0af43a0d6",
+	    /* Digest of scripts/collect in version 0.5.0. */
+	    "350ec73e6f0a8ceb6032c52e56bbfec849be23db062c3088654df527d9178469",
 	};
 	bool found = has_valid_checksum_line(script);
 
