@@ -28,6 +28,7 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <sched.h>
 #include <stdlib.h>
 #include <string.h>
@@ -35,6 +36,7 @@
 
 #define JOBS_MAX 256
 #define COPY_MEGABYTES 100
+#define NETWORK_NAMESPACE "/proc/self/ns/net"
 
 enum option {
 	OPT_COMMAND,
@@ -135,7 +137,8 @@ static const struct option_spec options[] = {
 	.max = 1000000,
 	.default_text = "100",
 	.help = "The maximum size of the working directory, in megabytes. The limit exists because "
-		"the directory is copied for every trial"},
+		"the directory is copied for every trial. A higher value also lets the drill copy "
+		"more of the other directories"},
     [OPT_OUTPUT] = OUTPUT_OPTION(formats),
 };
 
@@ -290,8 +293,8 @@ static char **copy_environment(void)
 }
 
 static int run_trials(struct command_context *context, const struct args *args,
-    const struct scratch *scratch, const struct bytes *places, struct drill *drill,
-    struct error *err)
+    const struct scratch *scratch, const struct bytes *places, bool has_network,
+    struct drill *drill, struct error *err)
 {
 	struct app *app = context->app;
 	struct bytes explanation = BYTES_INIT;
@@ -301,6 +304,9 @@ static int run_trials(struct command_context *context, const struct args *args,
 	    .workspace = scratch->path,
 	    .places = places,
 	    .ports = &app->host.ports,
+	    .warn = app_warn,
+	    .warn_context = context,
+	    .has_network = has_network,
 	    .jobs = (unsigned)args_number(args, OPT_JOBS, count_processors()),
 	    .tries_all = args_has(args, OPT_ALL),
 	    .allows = {[REASON_NO_RECOVERY] = args_has(args, OPT_ALLOW_NO_RECOVERY),
@@ -385,6 +391,20 @@ static int show(struct command_context *context, const struct args *args, const 
 	return rc;
 }
 
+/*
+ * Blocks network access once, before the trials start. Otherwise, each trial would repeat any
+ * warning about network isolation. Sets '*has_network' if the network stays available.
+ */
+static int leave_network(struct command_context *context, bool *has_network, struct error *err)
+{
+	struct file_id before;
+	const bool is_known = file_id_read(AT_FDCWD, NETWORK_NAMESPACE, &before);
+	const int rc = network_guard(NETWORK_DENIED, app_warn, context, err);
+
+	*has_network = !is_known || file_id_matches(&before, AT_FDCWD, NETWORK_NAMESPACE);
+	return rc;
+}
+
 static int run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
 {
@@ -396,6 +416,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	struct scratch scratch = {NULL};
 	struct bytes places = BYTES_INIT;
 	struct drill drill = {.n_trials = 0};
+	bool has_network = true;
 	int rc = app_export_password(app, err);
 
 	if (rc == 0 && contents.plan_path)
@@ -410,16 +431,12 @@ static int run(struct command_context *context, const struct args *args, struct 
 	if (rc == 0)
 		rc = create_initial_estate(context, &scratch, &contents, err);
 	lab_plan_free(contents.plan);
-	/*
-	 * Block network access once, before the trials start. Otherwise, each trial would repeat
-	 * any warning about network isolation.
-	 */
 	if (rc == 0)
-		rc = network_guard(NETWORK_DENIED, app_warn, context, err);
+		rc = leave_network(context, &has_network, err);
 	app->host.ports.context = context;
 	app->host.ports.progress = app_show_progress;
 	if (rc == 0)
-		rc = run_trials(context, args, &scratch, &places, &drill, err);
+		rc = run_trials(context, args, &scratch, &places, has_network, &drill, err);
 	bytes_done(&places);
 	if (workspace_remove(&scratch, &failure) != 0)
 		context_warn(context, failure.text);
@@ -521,28 +538,27 @@ static void write_details(struct bytes *text)
 	    "the drill adds a note to the report. In that case, the drill checks for a lockout by "
 	    "looking at whether the command's last login as that admin succeeded.",
 
-	    "Each trial has a private copy of your estate and client configuration. It also has "
-	    "copies of the working directory, your home directory, and the directory that contains "
-	    "your script. All trials share the rest of the file system, and changes to it are not "
-	    "undone. For example, the drill doesn't copy /etc, /var, or the directories of other "
-	    "scripts that your script calls. If the system allows mount namespaces, each private "
-	    "copy appears at the same path as the original, so you can use absolute paths.",
+	    "The drill isn't a sandbox, so use it only with commands that you trust. Each trial "
+	    "has "
+	    "a private copy of your estate and client configuration. It also has copies of the "
+	    "working directory, your home directory, the directory that contains your script, and "
+	    "the targets of the symbolic links in those directories. All trials share the rest of "
+	    "the file system, and changes to it are not undone. For example, the drill doesn't "
+	    "copy "
+	    "/etc, /var, or the directories of other scripts that your script calls. If the system "
+	    "allows mount namespaces, the private copies normally appear at the same paths as the "
+	    "originals, so you can use absolute paths.",
 
 	    "By default, mount namespaces aren't allowed on Ubuntu 24.04 or inside Docker "
-	    "containers. In those environments, the command runs in a copy of the working "
-	    "directory. The drill rewrites paths in the command's arguments and environment "
-	    "variables so that they point to the copied directories. Without mount namespaces, the "
-	    "drill copies only part of your home directory and your script's directory. From each "
-	    "of these directories, the drill copies up to about 500 small files, starting with the "
-	    "top-level files. The command can read the files that weren't copied, but it must not "
-	    "change them. The drill uses Landlock, a Linux security feature, to prevent "
-	    "the command from writing to your original files or connecting to your own 'localhsm "
-	    "serve' process. If Landlock is not available, the drill checks your files after each "
-	    "run, and stops if any file has changed. The drill checks every file in the working "
-	    "directory, and up to 20,000 files in each of the other copied directories. Landlock "
-	    "can't block changes to file permissions. After every run, the drill therefore "
-	    "verifies that the permissions of your original files haven't changed. This check "
-	    "covers up to 2,000 files in each directory that the drill copied.",
+	    "containers. In those environments, the drill rewrites paths in the command's "
+	    "arguments "
+	    "and environment variables so that they point to the copies. A hard-coded path still "
+	    "leads to the original. The drill uses Landlock, a Linux security feature, to block "
+	    "writes to the originals where it can. It also compares your files after each run, and "
+	    "stops if the command might have changed one. A large directory is copied only in "
+	    "part. "
+	    "The drill warns about the rest before the first run, and lists it in the report. For "
+	    "the limits of each kind of protection, see localhsm-environment(7).",
 
 	    "The drill doesn't inject faults into connecting, logging out, generating random "
 	    "numbers, reading attributes, or changing and deleting session keys. A passing result "
@@ -576,8 +592,8 @@ const struct command command_drill = {
 	"request, reruns the command if it fails, and compares the final state with the "
 	"baseline.\n\n"
 	"Every run uses strict mode and a private copy of your estate, and can't access your real "
-	"AWS credentials. The drill also copies the working directory, your home directory, and "
-	"the script's directory. It doesn't undo changes to any other files.\n\n"
+	"AWS credentials. The drill also copies the working directory, and files in your home and "
+	"script directories. It isn't a sandbox: changes to other files aren't undone.\n\n"
 	"By default, the drill exits with status 1 if the command loses a key, reports success "
 	"after a wrong result or an ignored error, causes damage such as a duplicate key, times "
 	"out, or keeps running but never works again. The exit status is also 1 if the command "

@@ -272,6 +272,10 @@ struct drill_names {
 	const char **items;
 	size_t count;
 };
+/* Adds a copy of 'name' to the list, unless the list already has that name. */
+void drill_names_add(struct pool *pool, struct drill_names *names, const char *name);
+/* Appends the first few paths, escaped and separated by commas, and the number of other paths. */
+void drill_append_paths(const struct drill_names *paths, struct bytes *out);
 
 struct drill {
 	struct pool pool;
@@ -325,8 +329,13 @@ struct drill {
 	 * replaced by copies. This protects the original files.
 	 */
 	bool has_mounts;
-	/* True if Linux Landlock protected the user's files from the tested command. */
+	/* True if Linux Landlock protected the contents of the user's files. */
 	bool has_landlock;
+	/*
+	 * The paths in the private directories that the drill couldn't copy. The tested command saw
+	 * a symbolic link, a socket or pipe that doesn't work, or no file at all.
+	 */
+	struct drill_names uncopied;
 	/*
 	 * The tested command runs in a sandbox that restricts file and network access. This message
 	 * describes an operation that the sandbox blocked during the command's baseline run. It is
@@ -352,6 +361,10 @@ struct drill_request {
 	 */
 	const struct bytes *places;
 	const struct ports *ports;
+	/* Receives the warnings about unprotected files, before the command's first run. */
+	void (*warn)(void *context, const char *text);
+	void *warn_context;
+	bool has_network; /* True if the tested command can reach the user's network. */
 	unsigned jobs;
 	bool tries_all;
 	bool allows[REASONS]; /* The findings that the user has turned off. */
@@ -373,7 +386,8 @@ struct drill_request {
 	 * the baseline run takes.
 	 */
 	unsigned limit_seconds;
-	uint64_t copy_megabytes; /* The size limit for copying the command's working directory. */
+	/* The size limit for the working directory. It also scales the limits for other copies. */
+	uint64_t copy_megabytes;
 };
 /*
  * Copies the user's CloudHSM client directory into 'workspace'. Set 'is_own' if localhsm manages

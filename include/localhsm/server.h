@@ -88,6 +88,9 @@ int server_check_library(struct error *err);
  *
  * If an entry in 'addresses' has port 0, it is updated with the port that was chosen. This function
  * also changes the malloc() settings of the whole process.
+ *
+ * For each port N, the server holds a read lock on byte N of the estate's directory. These locks
+ * let a drill find the server, even from another container.
  */
 MUST_CHECK int server_start(struct host *host, struct server_addresses *addresses,
     const struct server_access *access, struct server **server, struct error *err);

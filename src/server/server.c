@@ -15,11 +15,13 @@
 #include "localhsm/server.h"
 
 #include "base/error.h"
+#include "base/locks.h"
 #include "localhsm/crypto-context.h"
 #include "localhsm/host.h"
 #include "server/connections.h"
 
 #include <assert.h>
+#include <fcntl.h>
 #include <malloc.h>
 #include <pthread.h>
 #include <signal.h>
@@ -64,6 +66,7 @@ struct server {
 	 * Only the event loop thread uses this field, but any thread can call connections_wake().
 	 */
 	struct connections *connections;
+	int estate_directory; /* The descriptor that holds the locks of announce_ports(), or -1. */
 
 	pthread_mutex_t lock; /* Protects all of the fields below. */
 	pthread_cond_t standby_alarm, thread_ended;
@@ -331,6 +334,13 @@ static struct server *new_server(struct host *host, const struct server_access *
 	return server;
 }
 
+/* A failure is ignored, because the server works without these locks. */
+static void announce_ports(const struct server *server, const struct server_addresses *addresses)
+{
+	for (size_t i = 0; server->estate_directory >= 0 && i < addresses->count; i++)
+		(void)lock_range(server->estate_directory, F_RDLCK, addresses->items[i].port, 1);
+}
+
 int server_start(struct host *host, struct server_addresses *addresses,
     const struct server_access *access, struct server **server, struct error *err)
 {
@@ -340,8 +350,11 @@ int server_start(struct host *host, struct server_addresses *addresses,
 	if (!result)
 		return error_raise(err, ERR_MEMORY);
 	limit_memory();
+	result->estate_directory =
+	    host->home.estate ? open(host->home.estate, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
 	rc = connections_open(addresses, &result->connections, err);
 	if (rc == 0) {
+		announce_ports(result, addresses);
 		pthread_mutex_lock(&result->lock);
 		failure = start_thread(result);
 		pthread_mutex_unlock(&result->lock);
@@ -377,6 +390,8 @@ void server_stop(struct server *server)
 	}
 	for (size_t i = 1; i < WORKERS; i++)
 		host_reset(&server->workers[i].own);
+	if (server->estate_directory >= 0)
+		(void)close(server->estate_directory);
 	pthread_cond_destroy(&server->thread_ended);
 	pthread_cond_destroy(&server->standby_alarm);
 	pthread_mutex_destroy(&server->lock);

@@ -128,7 +128,7 @@ static int adapt_isolation(
 
 	*has_adapted = false;
 	if (obstacles.crosses_mounts && run->status != 0)
-		return isolation_move_temporary(setup, has_adapted, err);
+		return isolation_allow_rename(setup, has_adapted, err);
 	if (obstacles.explanation || !obstacles.needs_public_directory)
 		return 0;
 	return landlock_allow_public(setup, has_adapted, err);

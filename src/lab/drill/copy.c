@@ -19,22 +19,22 @@
 #define BLOCK 4096
 
 struct copy {
+	const struct setup *setup; /* NULL when the client configuration is copied. */
 	const struct ports *ports;
 	const char *root;
 	const char *left_out;        /* A path to exclude from the copy, or NULL. */
 	const struct covers *covers; /* Additional directories to exclude from the copy, or NULL. */
-	/*
-	 * The other directories that are being copied, or NULL. A symbolic link into one of them is
-	 * changed to point into its copy.
-	 */
-	const struct private_directories *others;
+	/* When the working directory is copied, this list receives the paths that are skipped. */
+	struct drill_names *uncopied;
 	/*
 	 * True when copying the CloudHSM client's configuration directory. In that directory, we
 	 * skip unreadable files. We also replace each symbolic link to a file with a copy of the
 	 * file, so that editing it doesn't change the original.
 	 */
 	bool is_client;
-	bool keeps_links; /* If true, symbolic links are copied unchanged. */
+	/* If not NULL, symbolic links are redirected to the copies of the trial with this number.
+	 */
+	const size_t *trial;
 	/* 'megabytes' is the size limit (0 for none), and 'bytes' is the amount copied so far. */
 	uint64_t megabytes, bytes;
 	struct error *err;
@@ -61,7 +61,7 @@ const char *template_file(const struct setup *setup, const char *path, char buff
 	return buffer;
 }
 
-static int raise_copy_error(const char *path, struct error *err)
+int copy_raise_error(const char *path, struct error *err)
 {
 	return error_raisef(
 	    err, ERR_RUN, "Cannot create a private copy of %s: %s", path, strerror(errno));
@@ -88,40 +88,58 @@ bool drill_copy_file(const char *from, const char *to, const struct stat *status
 	return sent >= 0;
 }
 
-void copy_append_relative_target(struct bytes *out, const char *path, const char *target)
+static bool read_link(const char *path, char target[PATH_MAX])
 {
-	for (const char *at = path + 1; (at = strchr(at, '/')) != NULL; at++)
-		bytes_append_text(out, "../");
-	bytes_append_format(out, ".%s", target);
-}
-
-/*
- * Copies a symbolic link. If the link's target is also copied, the new link points to the copy.
- * Otherwise, it points to the original target.
- */
-static bool copy_link(const struct copy *copy, const char *from, const char *to)
-{
-	char target[PATH_MAX], *real = copy->keeps_links ? NULL : realpath(from, NULL);
-	const ssize_t len = readlink(from, target, sizeof(target) - 1);
-	struct bytes text = BYTES_INIT;
-	const char *destination = real ? real : target, *inside;
-	bool is_made;
+	const ssize_t len = readlink(path, target, PATH_MAX - 1);
 
 	target[len > 0 ? len : 0] = '\0';
-	inside = copy->keeps_links ? NULL : path_within(copy->root, destination);
-	if (inside && target[0] != '/' && !strstr(target, "..")) {
+	return len > 0;
+}
+
+bool drill_copy_link(const char *from, const char *to)
+{
+	char target[PATH_MAX];
+
+	return read_link(from, target) && symlink(target, to) == 0;
+}
+
+static bool copy_link(const struct copy *copy, const char *from, const char *to)
+{
+	char target[PATH_MAX], real[PATH_MAX];
+	struct bytes text = BYTES_INIT;
+	bool is_made = read_link(from, target);
+
+	/* The client's directory gets a new parent, so a link that leaves it must be absolute. */
+	if (copy->is_client && strstr(target, "..") && links_resolve(from, real))
+		bytes_append_text(&text, real);
+	else if (copy->trial)
+		links_append_target(copy->setup, *copy->trial, from, target, &text);
+	else
 		bytes_append_text(&text, target);
-	} else if (inside) {
-		copy_append_relative_target(&text, from + strlen(copy->root), inside);
-	} else if (copy->others && directories_containing(copy->others, destination)) {
-		copy_append_relative_target(&text, from, destination);
-	} else {
-		bytes_append_text(&text, destination);
-	}
-	is_made = len > 0 && !bytes_failed(&text) && symlink(bytes_text(&text), to) == 0;
+	is_made = is_made && !bytes_failed(&text) && symlink(bytes_text(&text), to) == 0;
 	bytes_done(&text);
-	free(real);
 	return is_made;
+}
+
+void copy_directory_attributes(const char *from, const char *to)
+{
+	struct stat original, copy;
+
+	if (lstat(from, &original) != 0 || !S_ISDIR(original.st_mode) || lstat(to, &copy) != 0 ||
+	    !S_ISDIR(copy.st_mode))
+		return;
+	/* The drill needs full access to its copies, to fill them and to delete them. */
+	(void)chmod(to, (original.st_mode & ALLPERMS) | S_IRWXU);
+	(void)utimensat(AT_FDCWD, to, (struct timespec[]){original.st_atim, original.st_mtim}, 0);
+}
+
+bool copy_is_covered(const struct covers *covers, const char *path)
+{
+	for (size_t i = 0; i < covers->count; i++) {
+		if (strcmp(path, covers->items[i].real) == 0)
+			return true;
+	}
+	return false;
 }
 
 /*
@@ -138,13 +156,13 @@ static bool is_inaccessible(const char *path)
 
 static bool is_left_out(const struct copy *copy, const char *path)
 {
-	for (size_t i = 0; copy->covers && i < copy->covers->count; i++) {
-		if (strcmp(path, copy->covers->items[i].real) == 0)
-			return true;
+	if (copy->uncopied && is_inaccessible(path)) {
+		drill_names_add(copy->setup->pool, copy->uncopied, path);
+		return true;
 	}
-	return (copy->left_out && strcmp(path, copy->left_out) == 0) ||
-	       (copy->is_client && access(path, R_OK) != 0) ||
-	       (copy->others && is_inaccessible(path));
+	return (copy->covers && copy_is_covered(copy->covers, path)) ||
+	       (copy->left_out && strcmp(path, copy->left_out) == 0) ||
+	       (copy->is_client && access(path, R_OK) != 0);
 }
 
 static int copy_entry(struct copy *copy, const char *from, const char *to);
@@ -154,7 +172,7 @@ static int copy_directory(struct copy *copy, const char *from, const char *to, m
 {
 	DIR *directory = mkdir(to, (mode & 0777) | S_IRWXU) == 0 ? opendir(from) : NULL;
 	int rc = directory ? ports_check_interrupt(copy->ports, copy->err)
-			   : raise_copy_error(from, copy->err);
+			   : copy_raise_error(from, copy->err);
 
 	for (const struct dirent *entry; rc == 0 && directory && (entry = readdir(directory));) {
 		char *source, *target;
@@ -172,6 +190,8 @@ static int copy_directory(struct copy *copy, const char *from, const char *to, m
 	}
 	if (directory)
 		(void)closedir(directory);
+	if (!copy->is_client)
+		copy_directory_attributes(from, to);
 	return rc;
 }
 
@@ -181,7 +201,7 @@ static int copy_entry(struct copy *copy, const char *from, const char *to)
 	struct stat status, target;
 
 	if (lstat(from, &status) != 0)
-		return errno == ENOENT ? 0 : raise_copy_error(from, copy->err);
+		return errno == ENOENT ? 0 : copy_raise_error(from, copy->err);
 	if (copy->is_client && stat(from, &target) == 0 &&
 	    (S_ISREG(target.st_mode) || strcmp(from + strlen(copy->root), "/etc") == 0))
 		status = target;
@@ -195,11 +215,11 @@ static int copy_entry(struct copy *copy, const char *from, const char *to)
 	if (S_ISDIR(status.st_mode))
 		return copy_directory(copy, from, to, status.st_mode);
 	if (S_ISREG(status.st_mode) && !drill_copy_file(from, to, &status))
-		return raise_copy_error(from, copy->err);
+		return copy_raise_error(from, copy->err);
 	if (S_ISLNK(status.st_mode) && !copy_link(copy, from, to))
-		return raise_copy_error(from, copy->err);
+		return copy_raise_error(from, copy->err);
 	return S_ISFIFO(status.st_mode) && mkfifo(to, status.st_mode & 0777) != 0
-		   ? raise_copy_error(from, copy->err)
+		   ? copy_raise_error(from, copy->err)
 		   : 0;
 }
 
@@ -218,7 +238,7 @@ static int make_ancestors(const struct setup *setup, const char *path, struct er
 		if (mkdir(template_file(setup, ancestor, to), (status.st_mode & 0777) | S_IRWXU) !=
 			0 &&
 		    errno != EEXIST)
-			return raise_copy_error(path, err);
+			return copy_raise_error(path, err);
 	}
 	return pool_check(setup->pool, err);
 }
@@ -227,11 +247,12 @@ int drill_create_template(
     const struct setup *setup, const struct private_directories *others, struct error *err)
 {
 	const struct drill_request *request = setup->request;
-	struct copy copy = {.ports = request->ports,
+	struct copy copy = {.setup = setup,
+	    .ports = request->ports,
 	    .root = setup->isolation->directory,
 	    .left_out = request->workspace,
 	    .covers = &setup->isolation->covers,
-	    .others = others,
+	    .uncopied = &setup->isolation->uncopied,
 	    .megabytes = request->copy_megabytes,
 	    .err = err};
 	char to[PATH_MAX];
@@ -241,6 +262,31 @@ int drill_create_template(
 		rc = make_ancestors(
 		    setup, pool_format(setup->pool, "%s/", others->items[i].path), err);
 	return rc == 0 ? copy_entry(&copy, copy.root, template_file(setup, copy.root, to)) : rc;
+}
+
+int copy_overlaid_links(const struct setup *setup, struct error *err)
+{
+	const struct isolation *isolation = setup->isolation;
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < isolation->n_links; i++) {
+		const struct user_link *link = &isolation->links[i];
+		const struct private_directory *source =
+		    directories_containing(&isolation->others, link->path);
+		const struct private_directory *destination =
+		    directories_containing(&isolation->others, link->target);
+		char to[PATH_MAX];
+
+		if (!source || !source->has_overlay || !destination || destination->has_overlay ||
+		    path_within(isolation->directory, link->path) ||
+		    path_within(setup->request->workspace, link->path))
+			continue;
+		rc = make_ancestors(setup, link->path, err);
+		if (rc == 0 && !drill_copy_link(link->path, template_file(setup, link->path, to)) &&
+		    errno != EEXIST && errno != ENOENT)
+			rc = copy_raise_error(link->path, err);
+	}
+	return rc;
 }
 
 int drill_copy_client(const char *client, bool is_own, const char *workspace,
@@ -253,7 +299,7 @@ int drill_copy_client(const char *client, bool is_own, const char *workspace,
 	int rc;
 
 	if (!realpath(client, root))
-		return errno == ENOENT ? 0 : raise_copy_error(client, err);
+		return errno == ENOENT ? 0 : copy_raise_error(client, err);
 	(void)snprintf(from, sizeof(from), "%s%s", root, part);
 	(void)snprintf(logs, sizeof(logs), "%s/run", root);
 	(void)snprintf(to, sizeof(to), "%s/" TRIAL_ESTATE "%s", workspace, is_own ? "" : "/client");
@@ -292,7 +338,7 @@ static int link_covers(const struct setup *setup, size_t number, struct error *e
 		 * symbolic link.
 		 */
 		if (rc == 0 && symlink(target, link) != 0 && errno != ENOENT && errno != EEXIST)
-			rc = raise_copy_error(cover->real, err);
+			rc = copy_raise_error(cover->real, err);
 	}
 	return rc;
 }
@@ -304,17 +350,20 @@ int drill_copy_for_trial(const struct setup *setup, size_t number, struct error 
 	static const char *const files[] = {
 	    TRIAL_CHANGES, TRIAL_COUNTER, TRIAL_EVENTS, TRIAL_MADE, TRIAL_PASSWORDS, TRIAL_WRAPS};
 	char from[PATH_MAX], to[PATH_MAX];
-	struct copy copy = {
-	    .ports = setup->request->ports, .root = from, .keeps_links = true, .err = err};
+	struct copy copy = {.setup = setup,
+	    .ports = setup->request->ports,
+	    .root = from,
+	    .trial = &number,
+	    .err = err};
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(directories); i++) {
 		if (mkdir(trial_path(setup, number, directories[i], to), 0700) != 0)
-			rc = raise_copy_error(to, err);
+			rc = copy_raise_error(to, err);
 	}
 	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(files); i++) {
 		if (mknod(trial_path(setup, number, files[i], to), S_IFREG | 0600, 0) != 0)
-			rc = raise_copy_error(to, err);
+			rc = copy_raise_error(to, err);
 	}
 	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(trees); i++) {
 		(void)snprintf(from, sizeof(from), "%s/%s", setup->request->workspace, trees[i]);

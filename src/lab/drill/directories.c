@@ -25,7 +25,7 @@ static const char *find_variable(const struct setup *setup, const char *name_and
 	return NULL;
 }
 
-static bool is_system_directory(const char *path)
+bool directory_is_system(const char *path)
 {
 	static const char *const programs[] = {"/", "/bin", "/sbin", "/usr/bin", "/usr/sbin"};
 
@@ -43,7 +43,7 @@ static void add_directory(const struct setup *setup, const char *path, bool is_o
 	struct stat status;
 
 	if (!realpath(path, real) || stat(real, &status) != 0 || !S_ISDIR(status.st_mode) ||
-	    is_system_directory(real) || path_within(setup->isolation->directory, real))
+	    directory_is_system(real) || path_within(setup->isolation->directory, real))
 		return;
 	for (size_t i = 0; i < found->count; i++) {
 		if (strcmp(found->items[i].path, real) == 0)
@@ -87,6 +87,19 @@ static bool begins_with(const char *path, const char *magic)
 	is_read = read(file, start, sizeof(start) - 1) > 0;
 	(void)close(file);
 	return is_read && starts_with(start, magic);
+}
+
+bool path_is_installed(const char *path)
+{
+	static const char *const trees[] = {"/bin", "/lib", "/lib64", "/sbin", "/sys", "/usr/bin",
+	    "/usr/include", "/usr/lib", "/usr/lib64", "/usr/libexec", "/usr/sbin", "/usr/share"};
+
+	for (size_t i = 0; i < ARRAY_LENGTH(trees); i++) {
+		if (path_within(trees[i], path))
+			return true;
+	}
+	return path_is_transient(path) ||
+	       (is_regular_file(path) && begins_with(path, PROGRAM_MAGIC));
 }
 
 static bool looks_like_script(const char *path)
@@ -164,8 +177,11 @@ static void add_home(const struct setup *setup, struct private_directories *foun
 static int by_path(const void *left, const void *right)
 {
 	const struct private_directory *a = left, *b = right;
+	const int order = strcmp(a->path, b->path);
 
-	return strcmp(a->path, b->path);
+	return order != 0 ? order
+			  : strcmp(a->link_target ? a->link_target : "",
+				b->link_target ? b->link_target : "");
 }
 
 void directories_find(const struct setup *setup, struct private_directories *found)
@@ -173,6 +189,7 @@ void directories_find(const struct setup *setup, struct private_directories *fou
 	add_home(setup, found);
 	add_scripts(setup, found);
 	add_directory(setup, "..", true, found);
+	links_find_targets(setup, found);
 	array_sort(found->items, found->count, sizeof(*found->items), by_path);
 }
 
@@ -184,6 +201,16 @@ const struct private_directory *directories_containing(
 			return &directories->items[i];
 	}
 	return NULL;
+}
+
+bool directory_is_guarded(const struct private_directory *directory)
+{
+	return directory->has_overlay || !directory->link_target;
+}
+
+bool directory_is_unused(const struct setup *setup, const struct private_directory *directory)
+{
+	return directory->only_links && !path_within(directory->path, setup->isolation->directory);
 }
 
 bool directory_is_public(const char *path)

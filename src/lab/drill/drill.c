@@ -1,6 +1,13 @@
 /* Provides helper functions for naming and classifying the results of a drill. */
 #include "lab/drill.h"
 
+#include "base/bytes.h"
+#include "base/visible.h"
+
+#include <string.h>
+
+#define PATHS_SHOWN 10
+
 const char *drill_verdict_name(enum drill_verdict verdict)
 {
 	static const char *const names[DRILL_VERDICTS] = {
@@ -54,6 +61,25 @@ enum drill_verdict drill_severity(const struct drill_trial *trial)
 			       trial->lapse.reason == REASON_NO_RECOVERY;
 
 	return trial->verdict == DRILL_STUCK && is_severe ? DRILL_SILENT : trial->verdict;
+}
+
+void drill_names_add(struct pool *pool, struct drill_names *names, const char *name)
+{
+	for (size_t i = 0; i < names->count; i++) {
+		if (strcmp(names->items[i], name) == 0)
+			return;
+	}
+	*POOL_ADD(pool, names->items, names->count) = pool_text(pool, name);
+}
+
+void drill_append_paths(const struct drill_names *paths, struct bytes *out)
+{
+	for (size_t i = 0; i < paths->count && i < PATHS_SHOWN; i++) {
+		bytes_append_text(out, i > 0 ? ", " : "");
+		visible_append(out, VISIBLE_LINE, paths->items[i], strlen(paths->items[i]));
+	}
+	if (paths->count > PATHS_SHOWN)
+		bytes_append_format(out, ", and %zu more", paths->count - PATHS_SHOWN);
 }
 
 void drill_done(struct drill *drill)

@@ -1,13 +1,19 @@
 /*
  * Finds the TCP ports of running 'localhsm serve' processes. Without a network namespace, a script
  * that hard-codes one of these ports would change the user's own estate.
+ *
+ * /proc shows the servers of all estates, but only in our own container. The servers of the user's
+ * estates are also found through their locks, which server_start() describes.
  */
 #include "lab/drill/isolation.h"
 
+#include "base/locks.h"
 #include "base/process.h"
+#include "base/sandbox.h"
 #include "base/text.h"
 
 #include <dirent.h>
+#include <fcntl.h>
 #include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -114,12 +120,58 @@ static void add_ports(struct pool *pool, const char *process, const struct liste
 	}
 }
 
-void endpoints_find(struct pool *pool, struct tcp_ports *ports)
+/* Returns true if a server of one of the user's estates uses any of 'count' ports from 'first'. */
+static bool is_served(const struct setup *setup, unsigned first, unsigned count)
 {
+	const struct bytes *places = setup->request->places;
+	bool is_locked = false;
+
+	for (const char *at = NULL;
+	     !is_locked && (at = sandbox_next_place(places, SANDBOX_ESTATE, at)) != NULL;) {
+		const int directory = open(at, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+		if (directory < 0)
+			continue;
+		is_locked = count > 0 && lock_range_test(directory, first, count) == F_RDLCK;
+		(void)close(directory);
+	}
+	return is_locked;
+}
+
+bool endpoints_are_reachable(const struct setup *setup)
+{
+	const struct isolation *isolation = setup->isolation;
+	const bool blocks = isolation->landlock.protects_ports;
+	unsigned first = 1;
+
+	if (!setup->request->has_network)
+		return false;
+	if (!blocks && isolation->endpoints.count > 0)
+		return true;
+	/* Look for a server in each range of ports between two blocked ones. */
+	for (unsigned port = 1; port <= UINT16_MAX + 1; port++) {
+		if (port <= UINT16_MAX && !endpoints_include(&isolation->endpoints, port))
+			continue;
+		if (is_served(setup, first, port - first))
+			return true;
+		first = port + 1;
+	}
+	return false;
+}
+
+void endpoints_find(const struct setup *setup, struct tcp_ports *ports)
+{
+	struct pool *pool = setup->pool;
 	struct listeners reachable = {.count = 0};
 	DIR *processes;
 
 	read_listeners(pool, "self", &reachable);
+	for (size_t i = 0; i < reachable.count; i++) {
+		const unsigned port = reachable.items[i].port;
+
+		if (!endpoints_include(ports, port) && is_served(setup, port, 1))
+			*POOL_ADD(pool, ports->items, ports->count) = port;
+	}
 	processes = reachable.count > 0 ? opendir("/proc") : NULL;
 	if (!processes)
 		return;

@@ -110,6 +110,17 @@ static bool can_mount(const struct setup *setup)
 	return status == 0;
 }
 
+/* Returns true if the working directory or one of the user's usual directories is in 'path'. */
+static bool has_directories_below(
+    const struct setup *setup, const struct private_directories *wanted, const char *path)
+{
+	for (size_t i = 0; i < wanted->count; i++) {
+		if (!wanted->items[i].link_target && path_within(path, wanted->items[i].path))
+			return true;
+	}
+	return path_within(path, setup->isolation->directory) != NULL;
+}
+
 static void choose_overlays(const struct setup *setup, const struct private_directories *wanted)
 {
 	struct isolation *isolation = setup->isolation;
@@ -129,11 +140,23 @@ static void choose_overlays(const struct setup *setup, const struct private_dire
 		 * Don't mount an overlay on this directory if one of its ancestors is copied for
 		 * each trial. The copied files would end up in the overlay's upper layer.
 		 */
-		added->has_overlay = !is_nested && !mounts_exist_below(added->path);
+		added->has_overlay =
+		    !is_nested && !mounts_exist_below(added->path) &&
+		    (!added->link_target || links_suit_overlay(setup, added->path));
 		if (added->has_overlay && !can_mount(setup))
 			added->has_overlay = false;
-		if (!added->has_overlay && added->is_optional && !setup->pool->failed)
+		if (added->has_overlay || setup->pool->failed)
+			continue;
+		if (added->link_target)
+			added->path = added->link_target;
+		/* A mirror around the other directories would prevent their overlays. */
+		if (added->link_target && !is_nested &&
+		    has_directories_below(setup, wanted, added->path)) {
+			links_expose(setup, added->path);
 			chosen->count--;
+		} else if (added->is_optional) {
+			chosen->count--;
+		}
 	}
 }
 
@@ -173,7 +196,7 @@ static int choose_temporary(const struct setup *setup, struct error *err)
  * with overlay mounts are tried first. The working directory is the last resort, because the
  * command would see the temporary directory among its own files.
  */
-int isolation_move_temporary(const struct setup *setup, bool *has_moved, struct error *err)
+static int move_temporary(const struct setup *setup, bool *has_moved, struct error *err)
 {
 	struct isolation *isolation = setup->isolation;
 	const char *first_choice = find_outer_overlay(isolation), *parent = NULL;
@@ -192,30 +215,74 @@ int isolation_move_temporary(const struct setup *setup, bool *has_moved, struct 
 	return parent ? place_temporary(setup, parent, err) : 0;
 }
 
+static void choose_mirrors(const struct setup *setup, const struct private_directories *wanted)
+{
+	struct private_directories *chosen = &setup->isolation->others;
+
+	*chosen = (struct private_directories){.count = 0};
+	for (size_t i = 0; i < wanted->count; i++) {
+		struct private_directory directory = wanted->items[i];
+
+		if (directory.link_target)
+			directory.path = directory.link_target;
+		/*
+		 * Don't write-protect a shared directory such as /tmp, because too many programs
+		 * would break.
+		 */
+		if (!directory.is_optional || !directory_is_public(directory.path))
+			*POOL_ADD(setup->pool, chosen->items, chosen->count) = directory;
+	}
+}
+
+static void list_guarded(struct pool *pool, struct isolation *isolation)
+{
+	isolation->guarded = (struct drill_names){.count = 0};
+	for (size_t i = 0; i < isolation->covers.count; i++)
+		drill_names_add(pool, &isolation->guarded, isolation->covers.items[i].real);
+	drill_names_add(pool, &isolation->guarded, isolation->directory);
+	for (size_t i = 0; i < isolation->others.count; i++) {
+		if (directory_is_guarded(&isolation->others.items[i]))
+			drill_names_add(pool, &isolation->guarded, isolation->others.items[i].path);
+	}
+}
+
+bool isolation_guards(const struct isolation *isolation, const char *path)
+{
+	for (size_t i = 0; i < isolation->guarded.count; i++) {
+		if (path_within(isolation->guarded.items[i], path))
+			return true;
+	}
+	return false;
+}
+
 static int choose_protection(
     const struct setup *setup, const struct private_directories *wanted, struct error *err)
 {
 	struct isolation *isolation = setup->isolation;
 
-	if (can_mount(setup)) {
-		isolation->has_mounts = true;
+	isolation->has_mounts = can_mount(setup);
+	if (isolation->has_mounts) {
 		choose_overlays(setup, wanted);
-		if (!has_mirror(isolation) || can_mount(setup))
-			return choose_temporary(setup, err);
+		isolation->has_mounts = !has_mirror(isolation) || can_mount(setup);
 	}
-	isolation->has_mounts = false;
-	isolation->others = (struct private_directories){.count = 0};
-	for (size_t i = 0; i < wanted->count; i++) {
-		/*
-		 * Don't write-protect a shared directory such as /tmp, because too many programs
-		 * would break.
-		 */
-		if (!wanted->items[i].is_optional || !directory_is_public(wanted->items[i].path))
-			*POOL_ADD(setup->pool, isolation->others.items, isolation->others.count) =
-			    wanted->items[i];
+	if (!isolation->has_mounts)
+		choose_mirrors(setup, wanted);
+	list_guarded(setup->pool, isolation);
+	endpoints_find(setup, &isolation->endpoints);
+	return isolation->has_mounts ? choose_temporary(setup, err) : landlock_prepare(setup, err);
+}
+
+/* A socket or named pipe in a copy or an overlay isn't connected to any outside program. */
+static void list_disconnected(struct pool *pool, struct isolation *isolation)
+{
+	for (size_t i = 0; i < isolation->special.count; i++) {
+		const char *path = isolation->special.items[i];
+		const struct private_directory *outer =
+		    directories_containing(&isolation->others, path);
+
+		if (path_within(isolation->directory, path) || (outer && outer->has_overlay))
+			drill_names_add(pool, &isolation->uncopied, path);
 	}
-	endpoints_find(setup->pool, &isolation->endpoints);
-	return landlock_prepare(setup, err);
 }
 
 int isolation_begin(struct setup *setup, struct error *err)
@@ -223,7 +290,6 @@ int isolation_begin(struct setup *setup, struct error *err)
 	const struct drill_request *request = setup->request;
 	const char *const needed[] = {request->workspace, request->program};
 	struct isolation *isolation = pool_array(setup->pool, 1, sizeof(*isolation));
-	struct private_directories wanted = {.count = 0};
 	char directory[PATH_MAX];
 	int rc;
 
@@ -236,15 +302,51 @@ int isolation_begin(struct setup *setup, struct error *err)
 		    err, ERR_RUN, "Cannot determine the working directory: %s", strerror(errno));
 	isolation->directory = pool_text(setup->pool, directory);
 	covers_find(setup->pool, request->places, needed, ARRAY_LENGTH(needed), &isolation->covers);
-	directories_find(setup, &wanted);
+	directories_find(setup, &isolation->wanted);
 	rc = pool_check(setup->pool, err);
 	if (rc == 0)
-		rc = drill_create_template(setup, &wanted, err);
+		rc = drill_create_template(setup, &isolation->wanted, err);
 	if (rc == 0)
-		rc = choose_protection(setup, &wanted, err);
+		rc = choose_protection(setup, &isolation->wanted, err);
+	list_disconnected(setup->pool, isolation);
+	if (rc == 0)
+		rc = copy_overlaid_links(setup, err);
 	if (rc == 0)
 		rc = mirror_build(setup, err);
 	return rc == 0 ? input_open(&isolation->input, err) : rc;
+}
+
+/*
+ * A rename through a link works outside the drill, but fails if the link's target has an overlay.
+ * Mirrors are all on one mount, so we use them instead, provided that Landlock can guard the
+ * originals.
+ */
+static int give_up_mounts(const struct setup *setup, bool *has_changed, struct error *err)
+{
+	struct isolation *isolation = setup->isolation;
+	char path[PATH_MAX];
+	int rc;
+
+	for (size_t i = 0; i < isolation->others.count; i++)
+		*has_changed |= isolation->others.items[i].link_target != NULL;
+	*has_changed = *has_changed && isolation->has_mounts && landlock_is_complete();
+	if (!*has_changed)
+		return 0;
+	if (isolation->temporary)
+		(void)rmdir(template_file(setup, isolation->temporary, path));
+	isolation->temporary = NULL;
+	isolation->has_mounts = false;
+	choose_mirrors(setup, &isolation->wanted);
+	list_guarded(setup->pool, isolation);
+	rc = landlock_prepare(setup, err);
+	return rc == 0 ? mirror_build(setup, err) : rc;
+}
+
+int isolation_allow_rename(const struct setup *setup, bool *has_changed, struct error *err)
+{
+	const int rc = move_temporary(setup, has_changed, err);
+
+	return rc != 0 || *has_changed ? rc : give_up_mounts(setup, has_changed, err);
 }
 
 void isolation_end(struct setup *setup, struct drill *drill)
@@ -254,7 +356,9 @@ void isolation_end(struct setup *setup, struct drill *drill)
 	if (!isolation)
 		return;
 	drill->has_mounts = isolation->has_mounts;
-	drill->has_landlock = isolation->landlock.protects_files;
+	drill->has_landlock =
+	    isolation->landlock.protects_files && !isolation->landlock.allows_public;
+	drill->uncopied = isolation->uncopied;
 	drill->has_input = input_was_read(isolation->input);
 	input_close(isolation->input);
 	if (isolation->landlock.ruleset >= 0)

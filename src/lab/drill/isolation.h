@@ -3,14 +3,15 @@
  *
  * Each trial works on private copies of those files. The copies are stored under the directory
  * TRIAL_FILES, at their original absolute paths. The working directory is always copied in full.
- * The home directory, the script's directory, and the parent of the working directory can be large,
- * so each of them is replaced by one of the following:
+ * The home directory, the script's directory, the parent of the working directory, and the targets
+ * of the symbolic links in all of these can be large, so each is replaced by one of the following:
  *
  * - An overlay mount, whose upper layer is under TRIAL_FILES. This requires a mount namespace.
- * - A mirror, which contains copies of small files and symbolic links to everything else. Absolute
- *   paths in the command's arguments and environment are rewritten to point to the mirror. The
- *   original directory is protected by a read-only mount or by Landlock, or is checked for changes
- *   after each run.
+ * - A mirror, which is a copy that is limited in size. The user's links, and the absolute paths in
+ *   the command's arguments and environment, are rewritten to point to the mirror.
+ *
+ * Mounts or Landlock guard the originals, if the system allows either. A path that can't be copied
+ * is reported, and whatever the command could still change is compared after each run.
  *
  * The files are first copied into a template, which is then copied for each trial.
  */
@@ -20,6 +21,7 @@
 #include "lab/cover.h"
 #include "lab/drill/private.h"
 
+#include <sys/stat.h>
 #include <sys/types.h>
 
 #define TRIAL_FILES "files"
@@ -45,7 +47,7 @@ struct private_directory {
 	bool is_optional;
 	/*
 	 * True if the directory is isolated with an overlay mount. Otherwise, it is replaced by a
-	 * mirror, which contains copies of small files and symbolic links to the rest.
+	 * mirror.
 	 */
 	bool has_overlay;
 	/*
@@ -54,11 +56,23 @@ struct private_directory {
 	 * the copies by changing HOME.
 	 */
 	bool only_links;
+	/*
+	 * If the directory is private only because a symbolic link leads there, this is the link's
+	 * target. Otherwise, it is NULL. For a target that isn't a directory, an overlay covers the
+	 * target's parent, but a mirror's 'path' is the target itself.
+	 */
+	const char *link_target;
+	bool is_nearby; /* True if that link is in the working directory. */
 };
 struct private_directories {
 	/* The list is sorted so that a directory precedes its subdirectories. */
 	struct private_directory *items;
 	size_t count;
+};
+
+/* One of the user's symbolic links, whose target is outside the link's private directory. */
+struct user_link {
+	const char *path, *target;
 };
 
 struct tcp_ports {
@@ -80,14 +94,21 @@ struct landlock {
 	 * True if the tested command may create files in world-writable directories such as /tmp.
 	 */
 	bool allows_public;
-	const char **guarded; /* The directories that the tested command must not write to. */
-	size_t n_guarded;
 };
 
 struct isolation {
 	const char *directory; /* The working directory, with symbolic links resolved. */
-	struct private_directories others;
+	/* The directories that should be private, and those that are in the chosen mode. */
+	struct private_directories wanted, others;
 	struct covers covers;
+	/* The original directories that mounts or Landlock protect, if the system allows either. */
+	struct drill_names guarded;
+	/* The originals outside 'guarded' to which a symbolic link in a copy leads. */
+	struct drill_names exposed;
+	struct drill_names uncopied; /* See struct drill. */
+	struct drill_names special;  /* The sockets and named pipes among the user's files. */
+	struct user_link *links;
+	size_t n_links;
 	bool has_mounts;
 	/*
 	 * The path of the tested command's temporary directory, or NULL for the default location
@@ -95,7 +116,7 @@ struct isolation {
 	 * of the user's directories.
 	 */
 	const char *temporary;
-	/* The index of the next location that isolation_move_temporary() will try for TMPDIR. */
+	/* The index of the next location that isolation_allow_rename() will try for TMPDIR. */
 	size_t next_temporary;
 	struct landlock landlock;
 	struct tcp_ports endpoints; /* The ports of the user's own 'localhsm serve' processes. */
@@ -117,6 +138,8 @@ struct isolation {
  */
 MUST_CHECK bool isolation_enter(const struct setup *setup, size_t number, const char **argv);
 MUST_CHECK bool isolation_describe(const struct setup *setup, size_t number);
+/* Returns true if 'path' is in one of the guarded directories. */
+bool isolation_guards(const struct isolation *isolation, const char *path);
 
 /* directories.c */
 
@@ -127,8 +150,69 @@ void directories_find(const struct setup *setup, struct private_directories *fou
 /* Returns the outermost entry of 'directories' that contains 'path', or NULL if there is none. */
 const struct private_directory *directories_containing(
     const struct private_directories *directories, const char *path);
+/*
+ * Returns false for the mirror of a link's target. The link leads to the mirror, and the command
+ * may have reasons to write near the original, so the original isn't write-protected.
+ */
+bool directory_is_guarded(const struct private_directory *directory);
+/*
+ * Returns true for the home directory if HOME is unset, unless it contains the working directory.
+ * The command then has no reason to use the directory, so we don't search it or report on it.
+ */
+bool directory_is_unused(const struct setup *setup, const struct private_directory *directory);
 /* Returns true for a directory such as /tmp, in which every user can create files. */
 bool directory_is_public(const char *path);
+/* Returns true for a directory such as / or /proc, which can never be private. */
+bool directory_is_system(const char *path);
+/* Returns true for a compiled program, a device, or a path in a directory such as /usr/lib. */
+bool path_is_installed(const char *path);
+
+/* listing.c */
+
+/* A directory can be huge, so a listing stops after about this many files. */
+#define LISTING_MAX 20000
+
+/* The metadata of the files in some directory trees. Set the first two fields, and free 'pool'. */
+struct listing {
+	const struct setup *setup;
+	/* Returns true for a file or directory that the listing must omit. */
+	bool (*is_skipped)(const struct setup *setup, const char *path);
+	struct pool pool;
+	struct listed_file {
+		const char *path;
+		struct statx status;
+		bool is_root, has_listed_entries;
+	} * items;
+	size_t count;
+};
+/*
+ * Adds the paths in 'roots' and the files below them, in breadth-first order. Returns false if it
+ * stopped at LISTING_MAX. That limit doesn't apply to the working directory.
+ */
+bool listing_add(struct listing *listing, const char *const *roots, size_t n_roots);
+/* Returns true if the current user owns the file or can write to it. */
+bool listed_file_is_changeable(const struct listed_file *file);
+
+/* links.c */
+
+/* Like realpath(3), but also follows a link whose target doesn't exist. */
+MUST_CHECK bool links_resolve(const char *path, char real[PATH_MAX]);
+/*
+ * Searches the working directory, the client configuration, and the directories in 'found' for
+ * links that lead elsewhere, and adds their targets to 'found'.
+ */
+void links_find_targets(const struct setup *setup, struct private_directories *found);
+/*
+ * Returns false if an overlay could break a command that uses the directory. An overlay disconnects
+ * sockets, and lets only root change files that belong to another user or group.
+ */
+bool links_suit_overlay(const struct setup *setup, const char *directory);
+/* Warns that a link's target stays unprotected, and adds the target to the exposed paths. */
+void links_expose(const struct setup *setup, const char *target);
+/* Appends the target for a trial's copy of 'link', a link in the template that contains 'target'.
+ */
+void links_append_target(const struct setup *setup, size_t number, const char *link,
+    const char *target, struct bytes *out);
 
 /* mounts.c */
 
@@ -168,17 +252,27 @@ const char *trial_file(
  * copied for each trial. The result is stored in 'buffer'.
  */
 const char *template_file(const struct setup *setup, const char *path, char buffer[PATH_MAX]);
-struct stat;
 /*
  * Copies a regular file, preserving its permissions and timestamps. On failure, returns false and
  * sets errno.
  */
 MUST_CHECK bool drill_copy_file(const char *from, const char *to, const struct stat *status);
+/* Copies a symbolic link without changing its target. On failure, returns false and sets errno. */
+MUST_CHECK bool drill_copy_link(const char *from, const char *to);
+/* If both paths are directories, gives 'to' the permissions and times of 'from'. */
+void copy_directory_attributes(const char *from, const char *to);
 /*
- * Appends the relative path from the symbolic link 'path' to the absolute path 'target'. A relative
- * link stays valid when the whole tree is copied elsewhere.
+ * Returns true if 'path' is the directory of the user's estate or client configuration. Copies omit
+ * these directories, because drill_copy_for_trial() replaces them with symbolic links.
  */
-void copy_append_relative_target(struct bytes *out, const char *path, const char *target);
+bool copy_is_covered(const struct covers *covers, const char *path);
+/* Raises ERR_RUN for a file that couldn't be copied, with the reason in errno. */
+int copy_raise_error(const char *path, struct error *err);
+/*
+ * An overlay shows the user's links unchanged. This function adds those that lead into a mirror to
+ * the template, so that each trial can redirect them. Fails with ERR_RUN.
+ */
+MUST_CHECK int copy_overlaid_links(const struct setup *setup, struct error *err);
 /*
  * Creates the template, a directory tree that is later copied for each trial. Initially, the
  * template contains a copy of the working directory and an empty directory for each entry in
@@ -190,18 +284,18 @@ MUST_CHECK int drill_create_template(
 /* mirror.c */
 
 /*
- * Builds a partial copy (a mirror) of each directory that can't be isolated with an overlay mount.
- * A mirror contains copies of small files and symbolic links to all other files. Each trial later
- * gets its own copy of the mirrors. Fails with ERR_RUN.
+ * Builds a mirror of each private directory that has no overlay mount, and warns about the files
+ * that don't fit. Each trial later gets its own copy of the mirrors. Fails with ERR_RUN.
  */
 MUST_CHECK int mirror_build(const struct setup *setup, struct error *err);
 
 /* landlock.c */
 
+/* Returns true if the kernel's Landlock can block every write to a file. */
+bool landlock_is_complete(void);
 /*
- * Creates the Landlock ruleset that restricts every run of the tested command. If the kernel
- * doesn't support Landlock, this function just builds the list of directories to protect. Fails
- * with ERR_RUN.
+ * Creates the Landlock ruleset that restricts every run of the tested command, if the kernel
+ * supports Landlock. Fails with ERR_RUN.
  */
 MUST_CHECK int landlock_prepare(const struct setup *setup, struct error *err);
 /*
@@ -209,13 +303,17 @@ MUST_CHECK int landlock_prepare(const struct setup *setup, struct error *err);
  * returns false and sets errno.
  */
 MUST_CHECK bool landlock_enter(const struct landlock *landlock);
+/* Returns true if Landlock keeps the command from creating, modifying, and deleting 'path'. */
+bool landlock_blocks_writes(const struct setup *setup, const char *path);
 
 /* endpoints.c */
 
 /*
  * Lists the TCP ports on which 'localhsm serve' processes are listening in our network namespace.
  */
-void endpoints_find(struct pool *pool, struct tcp_ports *ports);
+void endpoints_find(const struct setup *setup, struct tcp_ports *ports);
+/* Returns true if the command might reach a server that can change one of the user's estates. */
+bool endpoints_are_reachable(const struct setup *setup);
 bool endpoints_include(const struct tcp_ports *ports, unsigned port);
 
 /* client.c */
@@ -258,16 +356,9 @@ void descendants_track_pauses(pid_t session, int64_t now, struct pauses *pauses)
 
 /* watch.c */
 
-/*
- * A snapshot of the metadata of the user's files. It is used to detect changes when mount
- * namespaces are unavailable.
- */
-struct listing {
-	struct listed_file *items;
-	size_t count;
-};
+/* Lists the files to compare after a run. The caller must free the listing's pool. */
 void watch_begin(const struct setup *setup, struct listing *listing);
-/* Fails with ERR_RUN if any of the user's files has changed since watch_begin(). */
+/* Fails with ERR_RUN if the command might have changed a file since watch_begin(). */
 MUST_CHECK int watch_check(
     const struct setup *setup, const struct listing *before, struct error *err);
 

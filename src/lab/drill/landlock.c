@@ -79,13 +79,14 @@ static bool allow_path(int ruleset, uint64_t rights, const char *path)
 static bool allow_unguarded(const struct setup *setup, uint64_t rights, const char *path)
 {
 	const struct landlock *landlock = &setup->isolation->landlock;
+	const struct drill_names *guarded = &setup->isolation->guarded;
 	bool is_ancestor = false, is_done = true;
 	DIR *directory;
 
-	for (size_t i = 0; i < landlock->n_guarded; i++) {
-		if (path_within(landlock->guarded[i], path))
+	for (size_t i = 0; i < guarded->count; i++) {
+		if (path_within(guarded->items[i], path))
 			return true;
-		is_ancestor = is_ancestor || path_within(path, landlock->guarded[i]);
+		is_ancestor = is_ancestor || path_within(path, guarded->items[i]);
 	}
 	if (!is_ancestor)
 		return allow_path(landlock->ruleset, rights, path);
@@ -113,33 +114,29 @@ static bool allow_other_ports(int ruleset, const struct tcp_ports *blocked)
 	return true;
 }
 
-static void list_guarded(struct pool *pool, struct isolation *isolation)
-{
-	struct landlock *landlock = &isolation->landlock;
-
-	for (size_t i = 0; i < isolation->covers.count; i++)
-		*POOL_ADD(pool, landlock->guarded, landlock->n_guarded) =
-		    isolation->covers.items[i].real;
-	*POOL_ADD(pool, landlock->guarded, landlock->n_guarded) = isolation->directory;
-	for (size_t i = 0; i < isolation->others.count; i++)
-		*POOL_ADD(pool, landlock->guarded, landlock->n_guarded) =
-		    isolation->others.items[i].path;
-}
-
 static int raise_failure(struct error *err)
 {
 	return error_raisef(
 	    err, ERR_RUN, "Cannot protect your files with Landlock: %s", strerror(errno));
 }
 
+static long query_version(void)
+{
+	return syscall(SYS_landlock_create_ruleset, NULL, 0, QUERY_VERSION);
+}
+
+bool landlock_is_complete(void)
+{
+	return query_version() >= VERSION_TRUNCATE;
+}
+
 int landlock_prepare(const struct setup *setup, struct error *err)
 {
 	struct isolation *isolation = setup->isolation;
 	struct landlock *landlock = &isolation->landlock;
-	const long version = syscall(SYS_landlock_create_ruleset, NULL, 0, QUERY_VERSION);
+	const long version = query_version();
 	struct ruleset_rights handled = {RIGHT_WRITE_FILE | RIGHTS_CHANGE_DIRECTORY, 0};
 
-	list_guarded(setup->pool, isolation);
 	if (version < VERSION_RENAME || setup->pool->failed)
 		return pool_check(setup->pool, err);
 	landlock->protects_files = version >= VERSION_TRUNCATE;
@@ -156,25 +153,40 @@ int landlock_prepare(const struct setup *setup, struct error *err)
 	return raise_failure(err);
 }
 
+/* Returns the outermost directory such as /tmp that contains 'path', or NULL. */
+static const char *find_public_ancestor(struct pool *pool, const char *path)
+{
+	for (const char *slash = path; (slash = strchr(slash + 1, '/')) != NULL;) {
+		const char *ancestor = pool_copy(pool, path, (size_t)(slash - path));
+
+		if (directory_is_public(ancestor))
+			return ancestor;
+	}
+	return NULL;
+}
+
 int landlock_allow_public(const struct setup *setup, bool *has_changed, struct error *err)
 {
 	struct landlock *landlock = &setup->isolation->landlock;
+	const struct drill_names *guarded = &setup->isolation->guarded;
 
 	*has_changed = !landlock->allows_public;
 	landlock->allows_public = true;
-	for (size_t i = 0; i < landlock->n_guarded; i++) {
-		const char *path = landlock->guarded[i];
+	for (size_t i = 0; i < guarded->count; i++) {
+		const char *ancestor = find_public_ancestor(setup->pool, guarded->items[i]);
 
-		for (const char *slash = path; (slash = strchr(slash + 1, '/')) != NULL;) {
-			const char *ancestor = pool_copy(setup->pool, path, (size_t)(slash - path));
-
-			if (directory_is_public(ancestor) &&
-			    !allow_path(landlock->ruleset, landlock->rights, ancestor))
-				return raise_failure(err);
-		}
+		if (ancestor && !allow_path(landlock->ruleset, landlock->rights, ancestor))
+			return raise_failure(err);
 	}
-	landlock->protects_files = false;
 	return pool_check(setup->pool, err);
+}
+
+bool landlock_blocks_writes(const struct setup *setup, const char *path)
+{
+	const struct landlock *landlock = &setup->isolation->landlock;
+
+	return landlock->protects_files && isolation_guards(setup->isolation, path) &&
+	       !(landlock->allows_public && find_public_ancestor(setup->pool, path));
 }
 
 /*

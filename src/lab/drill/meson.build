@@ -15,6 +15,8 @@ sources = files(
   'isolation.c',
   'landlock.c',
   'lapses.c',
+  'links.c',
+  'listing.c',
   'mirror.c',
   'mounts.c',
   'obstacles.c',

@@ -1,11 +1,10 @@
 /*
- * Builds a mirror, which is an inexpensive partial copy of a directory. Mirrors isolate the user's
- * directories when an overlay mount isn't possible.
+ * Builds a mirror, which is a copy of a directory that is limited in size. Mirrors isolate the
+ * user's directories when an overlay mount isn't possible.
  *
- * A mirror has the same entries as the original directory. Small files in the top few levels are
- * copied, so a script can change them freely. Every other entry is a symbolic link to the original.
- * The mirror's parent directories are filled with links too, so that paths that contain ".." still
- * work.
+ * A mirror has the same entries as the original directory. An entry that doesn't fit within the
+ * limits is a symbolic link to the original, and the drill reports its path. The mirror's parent
+ * directories are filled with links too, so that paths that contain ".." still work.
  */
 #include "lab/drill/isolation.h"
 
@@ -16,27 +15,27 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
+/* The limits are low, because the copy is repeated for every trial. */
+struct limits {
+	uint64_t file_bytes, directory_entries; /* The limits for one file or directory. */
+	uint64_t bytes_left, entries_left;
+};
+/* Small files are copied first, so that one large file or directory can't crowd them out. */
+static const struct limits small_files = {256 << 10, 100, 4 << 20, 500};
 /*
- * Limits on how much of a directory is copied. They are low because the copy is repeated for every
- * trial.
+ * The remaining files get this allowance for each megabyte of --max-copy. The target of a link in
+ * the working directory gets about as much as that directory itself.
  */
-#define FILE_BYTES_MAX ((off_t)256 << 10)
-#define MIRROR_BYTES_MAX ((off_t)4 << 20)
-#define MIRROR_ENTRIES_MAX 500
-#define DIRECTORY_ENTRIES_MAX 100
+#define BYTES_PER_MEGABYTE 100000
+#define ENTRIES_PER_MEGABYTE 20
+#define NEARBY_FACTOR 10
 
 struct mirror {
 	const struct setup *setup;
-	/*
-	 * The directories whose entries still need to be copied or linked, in breadth-first order.
-	 */
-	const char **queue;
-	size_t n_queued;
-	off_t bytes_left;
-	size_t entries_left;
+	struct drill_names
+	    pending; /* The paths that aren't mirrored yet, in breadth-first order. */
 };
 
 static int is_child(const struct dirent *entry)
@@ -45,156 +44,193 @@ static int is_child(const struct dirent *entry)
 }
 
 /*
- * Returns the number of entries in a directory, or SIZE_MAX if the directory is unreadable or too
- * large to copy.
+ * Adds a directory's entries to the pending paths, and returns their number. Returns -1 if the
+ * directory is unreadable or has more than 'most' entries. The entries are sorted so that the same
+ * files are copied in every drill.
  */
-static size_t count_entries(const char *path)
+static int add_entries(struct mirror *mirror, const char *path, uint64_t most)
 {
-	DIR *directory = opendir(path);
-	size_t count = 0;
+	struct pool *pool = mirror->setup->pool;
+	struct dirent **entries = NULL;
+	const int count = scandir(path[0] != '\0' ? path : "/", &entries, is_child, alphasort);
+	const bool is_added = count >= 0 && (uint64_t)count <= most;
 
-	if (!directory)
-		return SIZE_MAX;
-	for (const struct dirent *entry;
-	     count <= DIRECTORY_ENTRIES_MAX && (entry = readdir(directory)) != NULL;)
-		count += is_child(entry) != 0;
-	(void)closedir(directory);
-	return count <= DIRECTORY_ENTRIES_MAX ? count : SIZE_MAX;
-}
-
-/*
- * Returns true if 'path' is the directory of the user's estate or client configuration. We skip
- * these directories, because drill_copy_for_trial() replaces them with symbolic links.
- */
-static bool is_covered(const struct isolation *isolation, const char *path)
-{
-	for (size_t i = 0; i < isolation->covers.count; i++) {
-		if (strcmp(path, isolation->covers.items[i].real) == 0)
-			return true;
+	pool->failed |= count < 0 && errno == ENOMEM;
+	for (int i = 0; i < count; i++) {
+		if (is_added)
+			*POOL_ADD(pool, mirror->pending.items, mirror->pending.count) =
+			    pool_format(pool, "%s/%s", path, entries[i]->d_name);
+		free(entries[i]);
 	}
-	return false;
+	free((void *)entries);
+	return is_added ? count : -1;
 }
 
-/*
- * Returns the target for the symbolic link that stands in for 'path' in a copied directory tree. If
- * 'path' is itself an absolute link to a file that is also copied, the returned target is relative.
- * The new link then points to the copied file, even if the tree is moved.
- */
-static const char *link_target(const struct setup *setup, const char *path)
+static uint64_t smaller(uint64_t one, uint64_t other)
 {
-	struct bytes text = BYTES_INIT;
-	char target[PATH_MAX];
-	const ssize_t len = readlink(path, target, sizeof(target) - 1);
-
-	if (len <= 0)
-		return path;
-	target[len] = '\0';
-	if (target[0] == '/' && (path_within(setup->isolation->directory, target) ||
-				    directories_containing(&setup->isolation->others, target)))
-		copy_append_relative_target(&text, path, target);
-	else
-		bytes_append_text(&text, target);
-	return pool_take(setup->pool, &text);
+	return one < other ? one : other;
 }
 
 static bool try_file(
-    struct mirror *mirror, const char *from, const char *to, const struct stat *status)
+    struct limits *limits, const char *from, const char *to, const struct stat *status)
 {
-	if (mirror->entries_left == 0 || status->st_size > FILE_BYTES_MAX ||
-	    status->st_size > mirror->bytes_left)
+	if ((uint64_t)status->st_size > smaller(limits->file_bytes, limits->bytes_left))
 		return false;
 	if (!drill_copy_file(from, to, status)) {
 		(void)unlink(to);
 		return false;
 	}
-	mirror->bytes_left -= status->st_size;
+	limits->bytes_left -= (uint64_t)status->st_size;
 	return true;
 }
 
-static bool try_directory(struct mirror *mirror, const char *from, const char *to, mode_t mode)
+static bool try_directory(
+    struct mirror *mirror, struct limits *limits, const char *from, const char *to)
 {
-	const struct setup *setup = mirror->setup;
-	const size_t count = mirror->entries_left > 0 ? count_entries(from) : SIZE_MAX;
+	int count;
 
-	if (count >= mirror->entries_left || strcmp(from, setup->request->workspace) == 0 ||
-	    mkdir(to, (mode & 0777) | S_IRWXU) != 0)
+	if (limits->entries_left == 0 || strcmp(from, mirror->setup->request->workspace) == 0 ||
+	    mkdir(to, S_IRWXU) != 0)
 		return false;
-	mirror->entries_left -= count;
-	*POOL_ADD(setup->pool, mirror->queue, mirror->n_queued) = from;
-	return true;
-}
-
-static int add_entry(struct mirror *mirror, const char *from, struct error *err)
-{
-	const struct setup *setup = mirror->setup;
-	struct stat status, existing;
-	char to[PATH_MAX];
-
-	if (lstat(from, &status) != 0 || is_covered(setup->isolation, from))
-		return 0;
-	if (lstat(template_file(setup, from, to), &existing) == 0) {
-		/*
-		 * This file or directory already exists in the copied tree. For example, it may
-		 * have been created as the parent of another copied directory.
-		 */
-		if (S_ISDIR(existing.st_mode) && mirror->entries_left > 0 &&
-		    strcmp(from, setup->isolation->directory) != 0)
-			*POOL_ADD(setup->pool, mirror->queue, mirror->n_queued) = from;
-		return 0;
-	}
-	if ((S_ISREG(status.st_mode) && try_file(mirror, from, to, &status)) ||
-	    (S_ISDIR(status.st_mode) && try_directory(mirror, from, to, status.st_mode)) ||
-	    symlink(link_target(setup, from), to) == 0)
-		return 0;
-	return error_raisef(
-	    err, ERR_RUN, "Cannot create a private copy of %s: %s", from, strerror(errno));
+	count = add_entries(mirror, from, smaller(limits->directory_entries, limits->entries_left));
+	if (count < 0)
+		(void)rmdir(to);
+	else
+		limits->entries_left -= (uint64_t)count;
+	return count >= 0;
 }
 
 /*
- * Mirrors the entries of one directory. An unreadable directory is left empty. The entries are
- * sorted so that the same files are copied in every drill.
+ * Copies one entry into the template if it fits within the limits. Returns false if the entry still
+ * needs a copy or a link. If 'limits' is NULL, only the user's symbolic links are copied.
  */
-static int fill_directory(struct mirror *mirror, const char *path, struct error *err)
+static bool try_entry(struct mirror *mirror, struct limits *limits, const char *from)
 {
-	struct dirent **entries = NULL;
-	const int count = scandir(path[0] != '\0' ? path : "/", &entries, is_child, alphasort);
-	int rc = count < 0 && errno == ENOMEM
-		     ? error_raise(err, ERR_MEMORY)
-		     : ports_check_interrupt(mirror->setup->request->ports, err);
+	const struct isolation *isolation = mirror->setup->isolation;
+	struct stat status, existing;
+	char to[PATH_MAX];
 
-	for (int i = 0; i < count; i++) {
-		if (rc == 0)
-			rc = add_entry(mirror,
-			    pool_format(mirror->setup->pool, "%s/%s", path, entries[i]->d_name),
-			    err);
-		free(entries[i]);
+	if (lstat(from, &status) != 0 || copy_is_covered(&isolation->covers, from))
+		return true;
+	if (lstat(template_file(mirror->setup, from, to), &existing) == 0) {
+		/* The template already has the private directories and their parents. */
+		if (limits && S_ISDIR(existing.st_mode) && strcmp(from, isolation->directory) != 0)
+			(void)add_entries(mirror, from, UINT64_MAX);
+		return true;
 	}
-	free((void *)entries);
+	if (S_ISLNK(status.st_mode))
+		return drill_copy_link(from, to);
+	return limits && ((S_ISREG(status.st_mode) && try_file(limits, from, to, &status)) ||
+			     (S_ISDIR(status.st_mode) && try_directory(mirror, limits, from, to)));
+}
+
+/* Copies the pending paths that fit within the limits, and adds them to 'copied'. */
+static int copy_pending(
+    struct mirror *mirror, struct limits *limits, struct drill_names *copied, struct error *err)
+{
+	struct drill_names *pending = &mirror->pending, left = {.count = 0};
+	const struct setup *setup = mirror->setup;
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < pending->count; i++) {
+		const char *path = pending->items[i];
+		struct drill_names *list = try_entry(mirror, limits, path) ? copied : &left;
+
+		*POOL_ADD(setup->pool, list->items, list->count) = path;
+		rc = ports_check_interrupt(setup->request->ports, err);
+	}
+	*pending = left;
 	return rc;
+}
+
+static int link_pending(struct mirror *mirror, struct error *err)
+{
+	const struct drill_names *pending = &mirror->pending;
+	int rc = copy_pending(mirror, NULL, &(struct drill_names){.count = 0}, err);
+	char to[PATH_MAX];
+
+	for (size_t i = 0; rc == 0 && i < pending->count; i++) {
+		if (symlink(pending->items[i],
+			template_file(mirror->setup, pending->items[i], to)) != 0)
+			rc = copy_raise_error(pending->items[i], err);
+	}
+	return rc;
+}
+
+/* Records the paths that became links, and warns if the command can change their originals. */
+static void report_links(const struct mirror *mirror, const struct private_directory *directory)
+{
+	const struct setup *setup = mirror->setup;
+	struct isolation *isolation = setup->isolation;
+	struct drill_names reachable = {.count = 0};
+	struct bytes text = BYTES_INIT;
+
+	for (size_t i = 0; i < mirror->pending.count; i++) {
+		const char *path = mirror->pending.items[i];
+		const bool is_guarded = isolation_guards(isolation, path);
+		struct stat status;
+
+		if (strcmp(path, setup->request->workspace) == 0)
+			continue;
+		*POOL_ADD(setup->pool, isolation->uncopied.items, isolation->uncopied.count) = path;
+		if ((is_guarded && isolation->has_mounts) || stat(path, &status) != 0 ||
+		    !(S_ISREG(status.st_mode) || S_ISDIR(status.st_mode)))
+			continue;
+		*POOL_ADD(setup->pool, reachable.items, reachable.count) = path;
+		if (!is_guarded)
+			*POOL_ADD(setup->pool, isolation->exposed.items, isolation->exposed.count) =
+			    path;
+	}
+	if (reachable.count == 0)
+		return;
+	bytes_append_format(&text,
+	    "The drill couldn't copy all of %s. The following paths are symbolic links to your "
+	    "original files, which the command might change: ",
+	    obstacles_quote(setup->pool, directory->path));
+	drill_append_paths(&reachable, &text);
+	bytes_append_text(&text, ". To copy more files, increase --max-copy");
+	setup->request->warn(setup->request->warn_context, pool_take(setup->pool, &text));
 }
 
 static int fill_mirror(
     const struct setup *setup, const struct private_directory *directory, struct error *err)
 {
-	struct mirror mirror = {.setup = setup,
-	    .bytes_left = MIRROR_BYTES_MAX,
-	    .entries_left = directory->only_links ? 0 : MIRROR_ENTRIES_MAX};
-	int rc = fill_directory(&mirror, directory->path, err);
+	const uint64_t megabytes =
+	    setup->request->copy_megabytes * (directory->is_nearby ? NEARBY_FACTOR : 1);
+	struct limits rounds[] = {
+	    small_files, {UINT64_MAX, UINT64_MAX, megabytes * BYTES_PER_MEGABYTE,
+			     megabytes * ENTRIES_PER_MEGABYTE}};
+	struct mirror mirror = {.setup = setup};
+	struct drill_names copied = {.count = 0};
+	int rc = 0;
 
-	for (size_t i = 0; rc == 0 && i < mirror.n_queued; i++)
-		rc = fill_directory(&mirror, mirror.queue[i], err);
+	if (directory->only_links)
+		(void)add_entries(&mirror, directory->path, UINT64_MAX);
+	else
+		drill_names_add(setup->pool, &mirror.pending, directory->path);
+	for (size_t i = 0; rc == 0 && !directory->only_links && i < ARRAY_LENGTH(rounds); i++)
+		rc = copy_pending(&mirror, &rounds[i], &copied, err);
+	if (rc == 0)
+		rc = link_pending(&mirror, err);
+	for (size_t i = 0; rc == 0 && i < copied.count; i++) {
+		char to[PATH_MAX];
+
+		copy_directory_attributes(
+		    copied.items[i], template_file(setup, copied.items[i], to));
+	}
+	if (rc == 0 && !directory_is_unused(setup, directory))
+		report_links(&mirror, directory);
 	return rc;
 }
 
 static int fill_ancestors(const struct setup *setup, const char *path, struct error *err)
 {
-	struct mirror only_links = {.setup = setup};
-	int rc = 0;
+	struct mirror mirror = {.setup = setup};
 
-	for (const char *slash = path; rc == 0 && slash; slash = strchr(slash + 1, '/'))
-		rc = fill_directory(
-		    &only_links, pool_copy(setup->pool, path, (size_t)(slash - path)), err);
-	return rc;
+	for (const char *slash = path; slash; slash = strchr(slash + 1, '/'))
+		(void)add_entries(
+		    &mirror, pool_copy(setup->pool, path, (size_t)(slash - path)), UINT64_MAX);
+	return link_pending(&mirror, err);
 }
 
 int mirror_build(const struct setup *setup, struct error *err)

@@ -168,10 +168,12 @@ bool mounts_enter(const struct setup *setup, const char *sandbox)
 		return false;
 	for (size_t i = 0; i < isolation->others.count; i++) {
 		const struct private_directory *other = &isolation->others.items[i];
-		const bool is_mounted = other->has_overlay ? mount_overlay(setup, sandbox, i)
-							   : mount_read_only(other->path);
 
-		if (!is_mounted || !restore_workspace(setup, other->path))
+		if (!directory_is_guarded(other))
+			continue;
+		if (!(other->has_overlay ? mount_overlay(setup, sandbox, i)
+					 : mount_read_only(other->path)) ||
+		    !restore_workspace(setup, other->path))
 			return false;
 	}
 	return mount_working_directory(setup, sandbox) &&

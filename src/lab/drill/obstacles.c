@@ -57,25 +57,25 @@ static const char *explain_path(const struct setup *setup, const char *path)
 	if (path_within(setup->request->workspace, path) ||
 	    access(file_exists(path) ? path : parent, W_OK) != 0)
 		return NULL;
-	if (outer && !outer->has_overlay && isolation->has_mounts)
+	if (outer && !outer->has_overlay && !outer->link_target && isolation->has_mounts)
 		return pool_format(setup->pool,
 		    "The command couldn't write to %s. The drill made the directory %s read-only, "
 		    "because it couldn't create a private copy of that directory. Keep the file in "
 		    "the working directory instead.",
 		    shown, obstacles_quote(setup->pool, outer->path));
-	for (size_t i = 0; i < isolation->landlock.n_guarded; i++) {
-		if (path_within(isolation->landlock.guarded[i], path))
-			return pool_format(setup->pool,
-			    "The drill blocked a write to your original file %s. This system "
-			    "doesn't allow mount namespaces, so the drill can't redirect the write "
-			    "to a private copy. Keep the file in the working directory, and use a "
-			    "relative path.",
-			    shown);
-	}
-	for (size_t i = 0; i < isolation->landlock.n_guarded; i++) {
-		if (path_within(path, isolation->landlock.guarded[i]) && directory_is_public(path))
+	if (isolation->has_mounts)
+		return NULL;
+	if (isolation_guards(isolation, path))
+		return pool_format(setup->pool,
+		    "The drill blocked a write to your original file %s. This system doesn't allow "
+		    "mount namespaces, so the drill can't redirect the write to a private copy. "
+		    "Keep "
+		    "the file in the working directory, and use a relative path.",
+		    shown);
+	for (size_t i = 0; i < isolation->guarded.count; i++) {
+		if (path_within(path, isolation->guarded.items[i]) && directory_is_public(path))
 			return in_public_directory;
-		if (path_within(parent, isolation->landlock.guarded[i]))
+		if (path_within(parent, isolation->guarded.items[i]))
 			return directory_is_public(parent)
 				   ? in_public_directory
 				   : pool_format(setup->pool,
@@ -87,8 +87,7 @@ static const char *explain_path(const struct setup *setup, const char *path)
 					 "Create the file in $TMPDIR or in the working directory "
 					 "instead.",
 					 shown,
-					 obstacles_quote(
-					     setup->pool, isolation->landlock.guarded[i]));
+					 obstacles_quote(setup->pool, isolation->guarded.items[i]));
 	}
 	return NULL;
 }
@@ -166,7 +165,8 @@ static const char *explain_mount_error(const struct setup *setup, size_t number,
 	if (reports_cross_device(line))
 		return pool_format(setup->pool,
 		    "A rename or hard link failed with the message \"%s\". The drill mounts "
-		    "temporary file systems over your home directory and the directory %s. Files "
+		    "temporary file systems over your home directory, the directory %s, and the "
+		    "targets of symbolic links. Files "
 		    "can't be renamed or hard-linked from one mount to another. The command might "
 		    "also be unable to rename directories that are outside the working directory. "
 		    "Use 'mv', or create the file in its destination directory.",
@@ -272,7 +272,8 @@ const char *obstacles_suggest(const struct setup *setup)
 		     "working directory and your home directory. The command can't reach other "
 		     "programs through a socket or pipe in a copied directory"
 		   : "If the command succeeds outside the drill, check whether it uses absolute "
-		     "paths to files in the working directory or your home directory. The drill "
+		     "paths to files in the working directory, your home directory, or a link's "
+		     "target. The drill "
 		     "runs the command in copies of those directories. The copies can't appear at "
 		     "the original paths, because this system doesn't allow mount namespaces";
 }

@@ -100,12 +100,11 @@ const char *trial_path(
  */
 MUST_CHECK int isolation_begin(struct setup *setup, struct error *err);
 /*
- * Moves TMPDIR to a different mount in the sandbox. rename(2) fails across mounts, so this can help
- * a command that renames temporary files. Sets '*has_moved' to false if every mount has already
- * been tried.
+ * Tries another arrangement of the mounts, because rename(2) fails across mounts. For example, it
+ * moves TMPDIR. Sets '*has_changed' to false if every arrangement has already been tried.
  */
-MUST_CHECK int isolation_move_temporary(
-    const struct setup *setup, bool *has_moved, struct error *err);
+MUST_CHECK int isolation_allow_rename(
+    const struct setup *setup, bool *has_changed, struct error *err);
 /*
  * Records in 'drill' how the user's files were protected, and frees what isolation_begin()
  * allocated. Call this even if isolation_begin() failed.

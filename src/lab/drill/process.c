@@ -256,6 +256,7 @@ int drill_run_process(const struct setup *setup, size_t number, const char *targ
 		rc = run_child(setup, number, target, guess, run, err);
 	if (rc == 0)
 		rc = watch_check(setup, &before, err);
+	pool_done(&before.pool);
 	/*
 	 * The sandbox sends us a signal when it blocks the tested command from using the user's own
 	 * estate. We report the blocked attempt only if the command succeeded anyway, because a

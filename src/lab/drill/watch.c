@@ -1,33 +1,25 @@
 /*
- * Detects whether the tested command changed the user's files, by comparing file metadata before
- * and after each run. This is needed when there is no mount namespace to protect the files. If
- * Landlock protects their contents, we still compare their permissions, because Landlock can't
- * block chmod or chown.
+ * Detects whether the tested command changed the user's files, by comparing their metadata before
+ * and after each run. The comparison covers the user's estates, the originals that links expose,
+ * and, without a mount namespace, the originals of all private directories.
+ *
+ * Other programs keep running during a drill, so a change counts only if the command could have
+ * made it.
  */
 #include "lab/drill/isolation.h"
 
+#include "base/array.h"
 #include "base/files.h"
 #include "base/plural.h"
+#include "base/sandbox.h"
 #include "base/text.h"
 
-#include <dirent.h>
 #include <glob.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
 
-/*
- * A home directory can be huge, so only a limited number of entries are checked, in breadth-first
- * order.
- */
-#define ENTRIES_MAX 20000
-#define ENTRIES_WITH_LANDLOCK_MAX 2000
 #define CHANGES_SHOWN 3
-
-struct listed_file {
-	const char *path;
-	struct stat status;
-};
 
 static const char *name_of(const char *path)
 {
@@ -49,138 +41,149 @@ static bool is_ignored(const struct setup *setup, const char *path)
 				strcmp(rest, "/client/run") == 0 || strstr(rest, "-shm")))
 			return true;
 	}
-	return strcmp(name_of(path), ".cache") == 0 || strcmp(path, setup->request->workspace) == 0;
+	return path[0] != '/' || strcmp(name_of(path), ".cache") == 0 ||
+	       strcmp(path, setup->request->workspace) == 0;
 }
 
 static bool is_estate_file(const struct setup *setup, const char *path)
 {
-	const struct covers *covers = &setup->isolation->covers;
+	const struct bytes *places = setup->request->places;
 
-	for (size_t i = 0; i < covers->count; i++) {
-		if (strcmp(covers->items[i].substitute, TRIAL_ESTATE) == 0 &&
-		    path_within(covers->items[i].real, path))
-			return starts_with(name_of(path), "estate.");
-	}
-	return false;
-}
-
-static void add_entries(const struct setup *setup, const char *path, struct listing *listing)
-{
-	DIR *directory = opendir(path);
-
-	for (const struct dirent *entry; directory && (entry = readdir(directory)) != NULL;) {
-		struct listed_file file;
-
-		if (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0)
-			continue;
-		file.path = pool_format(setup->pool, "%s/%s", path, entry->d_name);
-		if (!setup->pool->failed && !is_ignored(setup, file.path) &&
-		    lstat(file.path, &file.status) == 0)
-			*POOL_ADD(setup->pool, listing->items, listing->count) = file;
-	}
-	if (directory)
-		(void)closedir(directory);
-}
-
-static int compare_paths(const void *one, const void *other)
-{
-	return strcmp(
-	    ((const struct listed_file *)one)->path, ((const struct listed_file *)other)->path);
-}
-
-static void add_tree(const struct setup *setup, const char *root, struct listing *listing)
-{
-	const size_t first = listing->count;
-	size_t limit = strcmp(root, setup->isolation->directory) == 0 ? SIZE_MAX : ENTRIES_MAX;
-
-	if (setup->isolation->landlock.protects_files)
-		limit = ENTRIES_WITH_LANDLOCK_MAX;
-	add_entries(setup, root, listing);
-	for (size_t i = first; i < listing->count && listing->count - first <= limit; i++) {
-		if (S_ISDIR(listing->items[i].status.st_mode))
-			add_entries(setup, listing->items[i].path, listing);
-	}
-}
-
-void watch_begin(const struct setup *setup, struct listing *listing)
-{
-	const struct landlock *landlock = &setup->isolation->landlock;
-
-	*listing = (struct listing){.count = 0};
-	for (size_t i = 0; i < landlock->n_guarded; i++)
-		add_tree(setup, landlock->guarded[i], listing);
-	if (listing->count > 0)
-		qsort(listing->items, listing->count, sizeof(*listing->items), compare_paths);
-}
-
-static const struct stat *find(const struct listing *listing, const struct listed_file *file)
-{
-	const struct listed_file *found =
-	    listing->count > 0
-		? bsearch(file, listing->items, listing->count, sizeof(*file), compare_paths)
-		: NULL;
-
-	return found ? &found->status : NULL;
-}
-
-/*
- * Returns true if a file is unchanged. Directory timestamps are ignored, because each entry in the
- * directory is compared separately.
- */
-static bool is_same(const struct stat *one, const struct stat *other)
-{
-	return one->st_ino == other->st_ino && one->st_mode == other->st_mode &&
-	       (S_ISDIR(one->st_mode) || (one->st_size == other->st_size &&
-					     one->st_ctim.tv_sec == other->st_ctim.tv_sec &&
-					     one->st_ctim.tv_nsec == other->st_ctim.tv_nsec));
-}
-
-/*
- * Returns true if any process has the file open for writing. The tested command has already exited
- * at this point. If the file is still open, we assume that an unrelated program changed it.
- */
-static bool is_being_written(const glob_t *descriptors, const struct listed_file *file)
-{
-	for (size_t i = 0; i < descriptors->gl_pathc; i++) {
-		const char *path = descriptors->gl_pathv[i];
-		struct stat link, target;
-
-		if (lstat(path, &link) == 0 && (link.st_mode & S_IWUSR) &&
-		    stat(path, &target) == 0 && target.st_dev == file->status.st_dev &&
-		    target.st_ino == file->status.st_ino)
+	for (const char *at = NULL;
+	     (at = sandbox_next_place(places, SANDBOX_ESTATE, at)) != NULL;) {
+		if (path_within(at, path) && starts_with(name_of(path), "estate."))
 			return true;
 	}
 	return false;
 }
 
-/*
- * Returns true if the tested command could have changed the file. Even if Landlock blocks direct
- * writes, the command might change the user's database indirectly, by sending requests to a running
- * 'localhsm serve' process.
- */
-static bool is_writable(const struct setup *setup, const char *path)
+static void add_estates(struct listing *listing)
 {
-	const struct isolation *isolation = setup->isolation;
+	static const char *const names[] = {"db", "db-wal", "key", "shared"};
+	const struct bytes *places = listing->setup->request->places;
 
-	return !isolation->landlock.protects_files ||
-	       (!isolation->landlock.protects_ports && isolation->endpoints.count > 0 &&
-		   is_estate_file(setup, path));
+	for (const char *at = NULL;
+	     (at = sandbox_next_place(places, SANDBOX_ESTATE, at)) != NULL;) {
+		for (size_t i = 0; i < ARRAY_LENGTH(names); i++) {
+			const char *path =
+			    pool_format(&listing->pool, "%s/estate.%s", at, names[i]);
+
+			(void)listing_add(listing, &path, 1);
+		}
+	}
 }
 
-static bool has_new_permissions(const struct stat *old, const struct stat *now)
+void watch_begin(const struct setup *setup, struct listing *listing)
 {
-	return old && old->st_ino == now->st_ino &&
-	       (old->st_mode != now->st_mode || old->st_uid != now->st_uid ||
-		   old->st_gid != now->st_gid);
+	const struct isolation *isolation = setup->isolation;
+	struct drill_names exposed = {.count = 0};
+
+	*listing = (struct listing){.setup = setup, .is_skipped = is_ignored};
+	add_estates(listing);
+	/* Other programs constantly change the system's directories and those such as /tmp. */
+	for (size_t i = 0; i < isolation->exposed.count; i++) {
+		const char *path = isolation->exposed.items[i];
+
+		if (!directory_is_system(path) && !directory_is_public(path))
+			*POOL_ADD(&listing->pool, exposed.items, exposed.count) = path;
+	}
+	(void)listing_add(listing, exposed.items, exposed.count);
+	for (size_t i = 0; !isolation->has_mounts && i < isolation->guarded.count; i++)
+		(void)listing_add(listing, &isolation->guarded.items[i], 1);
+	array_sort(listing->items, listing->count, sizeof(*listing->items), compare_texts);
+}
+
+static const struct listed_file *find(const struct listing *listing, const char *path)
+{
+	return array_find((const void *)&path, listing->items, listing->count,
+	    sizeof(*listing->items), compare_texts);
+}
+
+static bool is_same_time(struct statx_timestamp one, struct statx_timestamp other)
+{
+	return one.tv_sec == other.tv_sec && one.tv_nsec == other.tv_nsec;
+}
+
+/* The creation times are compared too, because file systems reuse inode numbers. */
+static bool is_same_file(const struct statx *old, const struct statx *now)
+{
+	return old->stx_ino == now->stx_ino && is_same_time(old->stx_btime, now->stx_btime);
+}
+
+/* A directory's times are ignored, because each of its entries is compared separately. */
+static bool is_unchanged(const struct statx *old, const struct statx *now)
+{
+	return is_same_file(old, now) &&
+	       (S_ISDIR(now->stx_mode) || (old->stx_size == now->stx_size &&
+					      is_same_time(old->stx_ctime, now->stx_ctime)));
+}
+
+static bool has_new_permissions(const struct statx *old, const struct statx *now)
+{
+	return is_same_file(old, now) &&
+	       (old->stx_mode != now->stx_mode || old->stx_uid != now->stx_uid ||
+		   old->stx_gid != now->stx_gid);
+}
+
+/*
+ * Returns true if a file's times were set without a write, as touch(1) sets them. A write leaves
+ * the access time alone, and the modification time is then at most slightly before the change time.
+ */
+static bool has_new_times(const struct statx *old, const struct statx *now)
+{
+	return is_same_file(old, now) && old->stx_size == now->stx_size &&
+	       !is_same_time(old->stx_mtime, now->stx_mtime) &&
+	       (is_same_time(now->stx_mtime, now->stx_atime) ||
+		   now->stx_mtime.tv_sec > now->stx_ctime.tv_sec ||
+		   now->stx_mtime.tv_sec < now->stx_ctime.tv_sec - 1);
 }
 
 struct changes {
 	const struct setup *setup;
-	struct bytes text; /* A description of the first few changes to the user's files. */
+	glob_t descriptors; /* The open files of all processes. They are listed on first use. */
+	struct bytes text;  /* A description of the first few changes to the user's files. */
 	size_t count;
 	const char *last_path;
 	bool has_estate;
 };
+
+/*
+ * Returns true if any process has the file open for writing. The tested command has already exited
+ * at this point. If the file is still open, we assume that an unrelated program changed it.
+ */
+static bool is_being_written(struct changes *changes, const struct statx *file)
+{
+	glob_t *descriptors = &changes->descriptors;
+
+	if (descriptors->gl_pathc == 0)
+		(void)glob("/proc/[0-9]*/fd/*", GLOB_NOSORT, NULL, descriptors);
+	for (size_t i = 0; i < descriptors->gl_pathc; i++) {
+		const char *path = descriptors->gl_pathv[i];
+		struct stat link, target;
+
+		if (lstat(path, &link) == 0 && (link.st_mode & S_IWUSR) &&
+		    stat(path, &target) == 0 && target.st_ino == file->stx_ino &&
+		    target.st_dev == makedev(file->stx_dev_major, file->stx_dev_minor))
+			return true;
+	}
+	return false;
+}
+
+/* Returns true if the command could change the file's permissions and times. */
+static bool can_reach(const struct setup *setup, const struct listed_file *file)
+{
+	const char *parent = pool_copy(setup->pool, file->path, file_directory_length(file->path));
+
+	return !(setup->isolation->has_mounts && isolation_guards(setup->isolation, file->path)) &&
+	       (listed_file_is_changeable(file) || access(parent, W_OK) == 0);
+}
+
+/* Returns true if the command could create, modify, or delete the file, even through a server. */
+static bool can_write(const struct setup *setup, const struct listed_file *file)
+{
+	return (can_reach(setup, file) && !landlock_blocks_writes(setup, file->path)) ||
+	       (is_estate_file(setup, file->path) && endpoints_are_reachable(setup));
+}
 
 /*
  * Records a changed file, unless it was just recorded. The same file can come up more than once if
@@ -198,39 +201,57 @@ static void add_change(
 		    before, obstacles_quote(changes->setup->pool, path), after);
 }
 
+static void compare_file(
+    struct changes *changes, const struct listed_file *old, const struct listed_file *file)
+{
+	const struct setup *setup = changes->setup;
+	const struct statx *now = &file->status;
+	bool is_estate;
+
+	if (old && has_new_permissions(&old->status, now) && can_reach(setup, file)) {
+		add_change(changes, "the permissions of ", file->path, "were changed");
+		return;
+	}
+	if (old && is_unchanged(&old->status, now))
+		return;
+	/* A server keeps the estate's files open, and localhsm sets their times itself. */
+	is_estate = is_estate_file(setup, file->path);
+	if (can_write(setup, file) && (is_estate || !is_being_written(changes, now)))
+		add_change(changes, "", file->path, old ? "was modified" : "was created");
+	else if (old && !is_estate && has_new_times(&old->status, now) && can_reach(setup, file) &&
+		 !is_being_written(changes, now))
+		add_change(changes, "the times of ", file->path, "were changed");
+}
+
+/*
+ * Returns true if the listing includes the entries of the directory that contains 'path'. Two
+ * listings can end at different directories if they reach the limit on entries.
+ */
+static bool covers_parent(const struct listing *listing, const char *path)
+{
+	const char *parent = pool_copy(listing->setup->pool, path, file_directory_length(path) - 1);
+	const struct listed_file *found = find(listing, parent);
+
+	return found && found->has_listed_entries;
+}
+
 static void find_changes(
     const struct listing *before, const struct listing *after, struct changes *changes)
 {
-	const struct setup *setup = changes->setup;
-	glob_t descriptors = {.gl_pathc = 0};
-
 	for (size_t i = 0; i < before->count; i++) {
 		const struct listed_file *file = &before->items[i];
+		struct stat status;
 
-		/*
-		 * Confirm that the file was really deleted. It could also be missing from the
-		 * second scan because that scan reached its limit on entries.
-		 */
-		if (!find(after, file) && is_writable(setup, file->path) &&
-		    !file_exists(file->path))
+		if (!find(after, file->path) && lstat(file->path, &status) != 0 &&
+		    can_write(changes->setup, file))
 			add_change(changes, "", file->path, "was deleted");
 	}
 	for (size_t i = 0; i < after->count; i++) {
-		const struct listed_file *file = &after->items[i];
-		const struct stat *old = find(before, file);
+		const struct listed_file *file = &after->items[i], *old = find(before, file->path);
 
-		if (has_new_permissions(old, &file->status)) {
-			add_change(changes, "the permissions of ", file->path, "were changed");
-			continue;
-		}
-		if ((old && is_same(old, &file->status)) || !is_writable(setup, file->path))
-			continue;
-		if (descriptors.gl_pathc == 0)
-			(void)glob("/proc/[0-9]*/fd/*", GLOB_NOSORT, NULL, &descriptors);
-		if (is_estate_file(setup, file->path) || !is_being_written(&descriptors, file))
-			add_change(changes, "", file->path, old ? "was modified" : "was created");
+		if (old || file->is_root || covers_parent(before, file->path))
+			compare_file(changes, old, file);
 	}
-	globfree(&descriptors);
 }
 
 static int report_changes(struct changes *changes, struct error *err)
@@ -248,10 +269,11 @@ static int report_changes(struct changes *changes, struct error *err)
 	return error_raisef(err, ERR_RUN,
 	    "The drill stopped because your original files changed while the command was running "
 	    "(%s). The changes have not been undone. The drill couldn't prevent the changes, "
-	    "because this system doesn't allow mount namespaces. Keep the command's files in the "
-	    "working directory, and use relative paths. If another program made the changes, stop "
-	    "that program and run the drill again",
-	    bytes_text(&changes->text));
+	    "because %s. Keep the command's files in the working directory, and use relative "
+	    "paths. If another program made the changes, stop that program and run the drill again",
+	    bytes_text(&changes->text),
+	    changes->setup->isolation->has_mounts ? "it couldn't copy the target of a symbolic link"
+						  : "this system doesn't allow mount namespaces");
 }
 
 int watch_check(const struct setup *setup, const struct listing *before, struct error *err)
@@ -261,10 +283,14 @@ int watch_check(const struct setup *setup, const struct listing *before, struct 
 	int rc;
 
 	watch_begin(setup, &after);
-	find_changes(before, &after, &changes);
+	setup->pool->failed |= before->pool.failed || after.pool.failed;
+	if (!setup->pool->failed)
+		find_changes(before, &after, &changes);
 	rc = pool_check(setup->pool, err);
 	if (rc == 0 && changes.count > 0)
 		rc = report_changes(&changes, err);
+	globfree(&changes.descriptors);
 	bytes_done(&changes.text);
+	pool_done(&after.pool);
 	return rc;
 }

@@ -5,6 +5,7 @@ The tests run as root and as an ordinary user, with and without mount namespaces
 installation prefix that the scripts can find is a temporary one that the test created.
 """
 
+import contextlib
 import ctypes
 import json
 import os
@@ -14,6 +15,8 @@ import shutil
 import socket
 import subprocess
 import sys
+import tempfile
+import threading
 import unittest
 
 import lab
@@ -22,7 +25,7 @@ import serving
 import sharing
 from drill_case import PRELUDE, DrillCase
 from lab import PASSWORD
-from namespaces import IS_REAL_ROOT, MACHINES, WITH_MOUNTS, WITHOUT_MOUNTS
+from namespaces import AS_ROOT, IS_REAL_ROOT, MACHINES, WITH_MOUNTS, WITHOUT_MOUNTS
 
 ONE_TRIAL = ("--fail-on", "never", "--only", "user-create:1:throttled")
 BARE = f"""bare() {{ env -i PATH="$PATH" {shlex.join(f"{k}={v}" for k, v in sanitizers.inherited().items())} "$@"; }}
@@ -57,6 +60,12 @@ os.execvp(sys.argv[1], sys.argv[1:])"""]
 
 def one_of(machines):
     return list(machines.values())[-1:]
+
+
+# The three modes of protection, each as root and as an ordinary user.
+WATCH_ONLY = {f"{name} without Landlock": [*machine, *WITHOUT_LANDLOCK] for name, machine in WITHOUT_MOUNTS.items()}
+ALL_MODES = {name: machine for name, machine in (MACHINES | WATCH_ONLY).items() if name != "container"}
+EACH_MODE = one_of(WITH_MOUNTS) + one_of(WITHOUT_MOUNTS) + one_of(WATCH_ONLY)
 
 
 def with_mount(*arguments):
@@ -361,6 +370,11 @@ class DirectoryTest(IsolationCase):
 
     @sharing.local_only("the drill can't watch a shared database")
     def test_the_users_own_endpoint_is_blocked_or_its_change_is_reported(self):
+        # In its own PID namespace, as in a container, the drill can't see the server's process.
+        container = [*AS_ROOT, "--pid", "--fork", "--mount", "--mount-proc"]
+        machines = one_of(WITHOUT_MOUNTS)
+        if "refused root" in WITHOUT_MOUNTS:
+            machines += [container + machine for machine in WITHOUT_MOUNTS.values()]
         with serving.serve(self.estate) as server:
             self.estate.write("job.py", f"""import http.client, sys
 try:
@@ -373,12 +387,15 @@ except OSError:
     sys.exit("Cannot connect to 127.0.0.1:{server.port}")
 """)
             drill = "localhsm", "drill", "--", sys.executable, "-IS", "job.py"
-            for machine in one_of(WITHOUT_MOUNTS):
-                if LANDLOCK_VERSION >= 4:
-                    self.assertIn("blocked a connection", self.estate.run(*machine, *drill, env=self.env).data)
-                    self.assertEqual(self.estate.lab_command("kms", "list-keys").answer["Keys"], [])
+            for machine in machines if LANDLOCK_VERSION >= 4 else []:
+                self.assertIn("blocked a connection", self.estate.run(*machine, *drill, env=self.env).data)
+                self.assertEqual(self.estate.lab_command("kms", "list-keys").answer["Keys"], [])
+            for machine in machines:
                 self.assertIn("changed your own estate",
                               self.estate.run(*machine, *WITHOUT_LANDLOCK, *drill, env=self.env).data)
+            if "root" in WITH_MOUNTS:
+                with_network = [*AS_ROOT, "sh", "-ec", 'echo 0 >/proc/sys/user/max_net_namespaces; exec "$@"', "sh"]
+                self.assertIn("changed your own estate", self.estate.run(*with_network, *drill, env=self.env).data)
 
     def test_redirected_drill_output_is_not_reported_as_a_file_change(self):
         for machine in one_of(WITHOUT_MOUNTS):
@@ -387,6 +404,194 @@ except OSError:
             self.estate.run(*machine, *WITHOUT_LANDLOCK, "bash", "-eo", "pipefail", "-c",
                             f"localhsm drill {shlex.join(ONE_TRIAL)} -- bash script.sh 2>errors | tee report",
                             env=self.env, check=True)
+
+
+class OutsideCase(IsolationCase):
+    """Adds a directory that the drill has no reason to copy, with a file 'secrets/admin'."""
+
+    def setUp(self):
+        super().setUp()
+        self.outside = pathlib.Path(tempfile.mkdtemp(dir=self.shared_file("")))
+        self.secret = self.outside / "secrets" / "admin"
+        self.secret.parent.mkdir()
+        self.secret.write_text("old\n")
+
+    def keeps_originals(self, machines, script, *options):
+        """Asserts that a drill passes without changing any original file, and returns the last result."""
+        def originals():
+            return {path: (path.lstat().st_mode, path.lstat().st_mtime_ns, path.is_file() and path.read_bytes())
+                    for top in (self.outside, pathlib.Path(self.user)) for path in top.rglob("*")}
+
+        before, result = originals(), None
+        for machine in machines:
+            result = self.start(machine, script + "\ncarol", "drill", *ONE_TRIAL, *options)
+            self.assertEqual((result.status, originals()), (0, before), f"{machine}: {result}")
+        return result
+
+
+class LinkTest(OutsideCase):
+    def test_link_to_a_directory_leads_to_a_copy(self):
+        target = os.path.relpath(self.secret.parent, self.estate.work)
+        os.symlink(target, self.estate.path("secrets"))
+        result = self.keeps_originals(ALL_MODES.values(), f"""[ "$(readlink secrets)" = {target} ]
+            grep old secrets/admin; echo new >>secrets/admin; cp secrets/admin secrets/next
+            mv secrets/next secrets/admin; grep new secrets/admin""")
+        self.assertNotIn("symbolic link", result.stderr)
+
+    def test_other_kinds_of_link_lead_to_copies(self):
+        for name in "home", "client", "nested", "indirect":
+            (self.outside / name).mkdir()
+        (self.outside / "current").symlink_to(self.outside / "indirect")
+        (self.outside / "home" / "next").symlink_to("../nested")
+        os.symlink(self.secret, self.estate.path("file"))
+        os.symlink(self.secret.with_name("missing"), self.estate.path("dangling"))
+        os.symlink(self.outside / "current", self.estate.path("indirect"))
+        os.symlink("loop", self.estate.path("loop"))
+        os.symlink(self.outside / "home", self.user + "/.local/data")
+        os.symlink(self.outside / "client", self.estate.client + "/etc/certificates")
+        self.keeps_originals(EACH_MODE, """grep old file
+            for path in file dangling indirect/a ~/.local/data/{a,next/a} "$LOCALHSM_CLIENT"/etc/certificates/a; do
+                echo new >>"$path"; grep new "$path"
+            done""")
+
+    def test_with_mounts_a_link_and_its_target_show_the_same_copy(self):
+        os.symlink(self.secret, self.estate.path("file"))
+        self.keeps_originals(WITH_MOUNTS.values(), f"echo new >file; grep new {self.secret}")
+
+    @unittest.skipIf(LANDLOCK_VERSION < 3, "it needs Landlock")
+    def test_rename_through_a_link_works(self):
+        os.symlink(self.secret.parent, self.estate.path("secrets"))
+        self.keeps_originals(EACH_MODE, f"""echo new >next
+            {sys.executable} -ISc 'import os; os.rename("next", "secrets/admin")'; grep new secrets/admin""")
+
+    def test_socket_behind_a_link_still_works_and_the_files_next_to_it_are_copied(self):
+        connect = "import socket, sys; socket.socket(socket.AF_UNIX).connect(sys.argv[1])"
+        os.symlink(self.secret.parent, self.user + "/secrets")
+        os.symlink(os.path.relpath(self.secret.parent, self.estate.work), self.estate.path("secrets"))
+        with socket.socket(socket.AF_UNIX) as agent:
+            agent.bind(self.user + "/secrets/agent")
+            agent.listen(100)
+            self.keeps_originals(EACH_MODE, f"""{sys.executable} -ISc '{connect}' secrets/agent
+                echo new >~/secrets/admin; grep new secrets/admin""")
+
+    def test_link_to_a_shared_directory_is_named_before_the_first_run(self):
+        self.outside.chmod(0o1777)
+        os.symlink(self.outside, self.estate.path("tmp"))
+        for machine in EACH_MODE:
+            result = self.start(machine, "echo started; false", "drill")
+            self.assertIn(f"A symbolic link leads to {self.outside},", result.stderr.partition("started")[0])
+
+    def test_target_that_is_too_large_is_named_and_compared(self):
+        os.symlink(self.secret.parent, self.estate.path("secrets"))
+        self.secret.write_bytes(bytes(2 << 20))
+        for machine in one_of(WITHOUT_MOUNTS) + one_of(WATCH_ONLY):
+            result = self.start(machine, "echo new >>secrets/admin; carol", "drill", "--max-copy", "1")
+            self.assertIn(f"which the command might change: {self.secret}.", result.stderr)
+            self.assertIn(f"{self.secret} was modified", result.data)
+
+    def test_link_in_a_large_directory_of_the_home_directory_leads_to_a_copy(self):
+        fill(self.user + "/backups", 120)
+        os.symlink(self.secret, self.user + "/backups/latest")
+        self.keeps_originals(EACH_MODE, "echo new >~/backups/latest")
+
+
+def fill(directory, count):
+    os.mkdir(directory)
+    for number in range(count):
+        pathlib.Path(directory, f"{number}.wrapped").touch()
+
+
+class MirrorTest(OutsideCase):
+    def test_large_directory_and_large_file_in_the_home_directory_are_copied(self):
+        fill(self.user + "/backups", 120)
+        pathlib.Path(self.user, "log").write_bytes(bytes(1 << 20))
+        self.keeps_originals(ALL_MODES.values(), """echo more >>~/log
+            chmod -R go-rwx ~/backups; touch ~/backups/*; rm -f ~/backups/*""")
+
+    def test_find_sees_the_same_files_as_outside_the_drill(self):
+        fill(self.user + "/requests", 120)
+        fill(self.estate.path("done"), 1)
+        for directory in self.user + "/requests", self.estate.path("done"):
+            os.utime(directory, (0, 0))
+        result = self.keeps_originals(ALL_MODES.values(), """[ $(find ~/requests -type f | wc -l) = 120 ]
+            [ $(find ~/requests done -type d -mtime +30 | wc -l) = 2 ]""")
+        self.assertEqual((result.data["uncopied-paths"], result.data["limits"]), ([], []))
+
+    def test_directory_that_does_not_fit_is_named_before_the_first_run_and_in_the_result(self):
+        requests = self.user + "/requests"
+        fill(requests, 120)
+        for machine in one_of(WITHOUT_MOUNTS) + one_of(WATCH_ONLY):
+            result = self.keeps_originals([machine], "[ -e ~/requests/0.wrapped ]", "--max-copy", "1")
+            self.assertIn(f"which the command might change: {requests}.", result.stderr)
+            self.assertEqual(result.data["uncopied-paths"], [requests])
+            self.assertIn(requests, result.data["limits"][0]["reason"])
+
+    def test_result_names_a_socket_that_the_copy_lacks(self):
+        with socket.socket(socket.AF_UNIX) as agent:
+            agent.bind(self.estate.path("agent"))
+            for machine in EACH_MODE:
+                self.assertEqual(self.passes(machine, "carol")["uncopied-paths"], [self.estate.path("agent")])
+
+
+class ComparisonTest(OutsideCase):
+    @contextlib.contextmanager
+    def other_program(self, action):
+        """Yields shell commands that wait while 'action' runs outside the drill."""
+        request, reply = self.outside / "request", self.outside / "reply"
+        os.mkfifo(request)
+        os.mkfifo(reply)
+
+        def serve():
+            while request.read_text() == "act\n":
+                try:
+                    action()
+                finally:
+                    reply.write_text("done\n")
+
+        thread = threading.Thread(target=serve)
+        thread.start()
+        try:
+            yield f"echo act >{request}; cat {reply}"
+        finally:
+            request.write_text("stop\n")
+            thread.join()
+
+    def test_change_of_times_is_reported_although_landlock_allows_it(self):
+        stamp = pathlib.Path(self.user, "stamp")
+        stamp.touch()
+        for machine in one_of(WITHOUT_MOUNTS):
+            for options in "", "-m -d 2001-01-01":
+                result = self.start(machine, f"touch {options} {stamp}; carol", "drill", *ONE_TRIAL)
+                self.assertRefused(result)
+                self.assertIn(str(stamp), result.data)
+
+    def test_comparison_with_landlock_goes_beyond_2000_files(self):
+        fill(self.user + "/archive", 2100)
+        fill(self.user + "/archive/old", 1)
+        deep = self.user + "/archive/old/0.wrapped"
+        for machine in one_of(WITHOUT_MOUNTS):
+            result = self.start(machine, f"chmod 400 {deep}; carol", "drill", *ONE_TRIAL)
+            self.assertIn(f"permissions of {deep} were changed", result.data)
+
+    @unittest.skipIf(LANDLOCK_VERSION < 3, "it needs Landlock")
+    def test_changes_that_the_command_cannot_have_made_do_not_stop_the_drill(self):
+        written, replaced = pathlib.Path(self.user, "written"), pathlib.Path(self.user, "replaced")
+        written.write_text("same size")
+        runs = []
+
+        def act():
+            written.write_text("same size")
+            for _ in range(2):
+                replaced.with_suffix(".new").write_text("same size")
+                replaced.with_suffix(".new").rename(replaced)
+            runs.append(self.estate.lab_command("kms", "create-key"))
+
+        with self.other_program(act) as wait:
+            self.estate.write("script.sh", PRELUDE + wait + "; carol")
+            for machine in one_of(WITH_MOUNTS) + one_of(WITHOUT_MOUNTS):
+                self.estate.run(*machine, "localhsm", "drill", *ONE_TRIAL, "--", "bash", "script.sh", env=self.env,
+                                check=True)
+        self.assertGreaterEqual(len(runs), 4)
 
 
 class ClientTest(IsolationCase):

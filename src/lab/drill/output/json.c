@@ -92,6 +92,8 @@ JSON_ROW(put_limit, LIMIT_COLUMNS, const struct drill *drill, size_t index)
 	X(TEXT, "protection", view->drill->has_mounts ? "mount-namespace" : "redirection")         \
 	X(TEXT, "protection-text", drill_protection(view->drill))                                  \
 	X(TEXT, "not-protected", DRILL_SHARED)                                                     \
+	X(TEXTS, "uncopied-paths", EACH(view->drill->uncopied.count),                              \
+	    view->drill->uncopied.items[i])                                                        \
 	X(BOOL, "input-read", view->drill->has_input)                                              \
 	X(LIST, "findings", EACH(drill_find_problems(view).count), put_finding, view,              \
 	    drill_find_problems(view).leads[i], i + 1)                                             \

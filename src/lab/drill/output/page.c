@@ -142,7 +142,8 @@ static void put_banner(struct page *page, const struct drill_view *view)
 	}
 	if (!drill_passes(view))
 		tone = PAGE_BAD;
-	else if (n_missed > 0 || n_findings > 0 || drill->n_trials == 0 || drill->obstacle)
+	else if (n_missed > 0 || n_findings > 0 || drill->n_trials == 0 || drill->obstacle ||
+		 drill->uncopied.count > 0)
 		tone = PAGE_WARNING;
 	drill_append_summary(view, &text);
 	page_say(page, "%s", bytes_text(&text));

@@ -15,11 +15,11 @@
 /* summary.c */
 
 #define DRILL_PRIVATE                                                                              \
-	"Each trial used private copies of your estate and client configuration. The working "     \
-	"directory, your home directory, and your script's directory were also copied."
+	"Each trial used private copies of your estate, client configuration, and "                \
+	"working directory, and of files in your home directory and your script's directory."
 #define DRILL_SHARED                                                                               \
-	"Other locations, such as /etc and /var, are shared by all trials, and changes to them "   \
-	"are not undone."
+	"The drill isn't a sandbox. Other locations, such as /etc and /var, are shared by all "    \
+	"trials, and changes to them are not undone."
 #define DRILL_NOT_COMPARED                                                                         \
 	"The drill didn't check the command's output, or the contents of the files that the "      \
 	"command wrote. It also didn't check session keys, tags, grants, key policies, CloudHSM "  \

@@ -219,11 +219,10 @@ void drill_append_untested(const struct drill *drill, struct bytes *out)
 const char *drill_protection(const struct drill *drill)
 {
 	if (drill->has_mounts)
-		return "The drill used a mount namespace to protect your original files.";
+		return "A mount namespace protected your original files in the copied directories.";
 	return drill->has_landlock
-		   ? "The drill used the Linux Landlock feature to protect your original files."
-		   : "The drill could not protect your original files, but found no changes to "
-		     "them.";
+		   ? "Landlock protected your original files, except their permissions and times."
+		   : "Nothing protected your original files, but a limited check found no changes.";
 }
 
 static bool skipped_creation_delay(const struct drill *drill)
@@ -247,14 +246,29 @@ static bool skipped_creation_delay(const struct drill *drill)
 size_t drill_count_caveats(const struct drill *drill)
 {
 	return drill->locked_clusters.count + drill->untraced_users.count +
-	       (drill->obstacle != NULL) + skipped_creation_delay(drill);
+	       (drill->obstacle != NULL) + skipped_creation_delay(drill) +
+	       (drill->uncopied.count > 0);
+}
+
+static void append_uncopied(const struct drill *drill, struct bytes *out)
+{
+	bytes_append_text(out,
+	    "The command might behave differently outside the drill, because the drill couldn't "
+	    "copy these paths: ");
+	drill_append_paths(&drill->uncopied, out);
+	bytes_append_text(out,
+	    ". The command saw a symbolic link, a disconnected socket or pipe, or no file at all. "
+	    "The field 'uncopied-paths' in the JSON output lists every such path.");
 }
 
 void drill_append_caveat(const struct drill *drill, size_t index, struct bytes *out)
 {
 	const size_t user = index - drill->locked_clusters.count;
 
-	if (index < drill->locked_clusters.count)
+	/* This caveat comes last, because a shortened list always includes the last one. */
+	if (drill->uncopied.count > 0 && index + 1 == drill_count_caveats(drill))
+		append_uncopied(drill, out);
+	else if (index < drill->locked_clusters.count)
 		bytes_append_format(out,
 		    "All admins are locked out of cluster '%s' after your command runs, even in "
 		    "the baseline run. The drill assumes that the lockout is intentional, and "
