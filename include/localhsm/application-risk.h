@@ -71,6 +71,6 @@ bool risk_applies(enum risk risk);
  */
 void risk_report(const struct application *application, enum risk risk, const char *label);
 /* Withdraws a warning that was reported without a label. */
-void risk_withdraw(const struct application *application, enum risk risk);
+void risk_withdraw(const struct application *application, enum risk risk, const char *label);
 
 #endif

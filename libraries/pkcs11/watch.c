@@ -86,7 +86,7 @@ void watch_initialize(void)
 	if (!risk_is_watched(&module.application) || !module.is_open)
 		return;
 	if (watch.n_fork_failures > 0 && watch.n_fork_failures <= FORK_PROBES_MAX)
-		risk_withdraw(&module.application, RISK_USE_AFTER_FORK);
+		risk_withdraw(&module.application, RISK_USE_AFTER_FORK, "");
 	watch.n_fork_failures = 0;
 	watch.n_inherited = 0;
 	for (size_t i = 0; i < SESSIONS_MAX; i++) {

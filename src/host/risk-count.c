@@ -10,6 +10,7 @@
 
 #include <pthread.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -18,10 +19,16 @@
 #define TOTAL_REPEATS 50
 /* Searches count toward that total only after they have run this often. */
 #define FREE_REPEATS 2
+/* Searches are harmless if there are this many operations for each, as with a cache that expires.
+ */
+#define OPERATIONS_PER_SEARCH 10
 /* One thread might test a logout on purpose, so it gets a warning only after this many. */
 #define OWN_LOGOUTS 3
 /* If more resources than this are created in a row, they fill a pool or a cache. */
 #define BURST_MAX 4
+/* Sessions are a pool if this many requests follow without a new session. */
+#define POOL_REQUESTS 100
+#define LABEL_SIZE 256
 /* A resource counts as reused if it is used after this many newer ones were created. */
 #define REUSE_AGE 16
 
@@ -34,6 +41,9 @@ struct repeats {
 		uint64_t n_requests; /* The number of requests when 'count' last increased. */
 	} slots[256];
 	unsigned total;
+	/* For searches: how many have run, and how many operations ran after the first one. */
+	uint64_t n_searches, n_operations;
+	bool can_withdraw;
 };
 
 /* The sessions or session keys that the application might have leaked. */
@@ -51,6 +61,8 @@ struct leaks {
 	uint64_t n_created;
 	uint64_t n_requests; /* The number of requests when the last resource was created. */
 	unsigned burst;
+	size_t peak;           /* The highest value of 'count'. */
+	unsigned n_since_peak; /* The number of suspects that were added without raising 'peak'. */
 	bool can_withdraw;
 };
 
@@ -72,6 +84,8 @@ static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static struct counts counts;
 static pid_t process;
 static bool is_reported[RISK_COUNT];
+/* The key label in each reported warning. A withdrawal must repeat the warning's text. */
+static char reported_labels[RISK_COUNT][LABEL_SIZE];
 
 /* Locks the mutex and returns true, unless the application isn't being watched. */
 static bool begin_counting(const struct application *application)
@@ -99,9 +113,24 @@ static void end_counting(void)
 
 static void report_once(const struct application *application, enum risk risk, const char *label)
 {
-	if (!is_reported[risk])
-		risk_report(application, risk, label);
+	if (is_reported[risk])
+		return;
+	(void)snprintf(reported_labels[risk], LABEL_SIZE, "%s", label);
+	risk_report(application, risk, reported_labels[risk]);
 	is_reported[risk] = true;
+}
+
+static void withdraw(const struct application *application, enum risk risk, bool *can_withdraw)
+{
+	if (!*can_withdraw)
+		return;
+	risk_withdraw(application, risk, reported_labels[risk]);
+	*can_withdraw = is_reported[risk] = false;
+}
+
+static bool are_searches_rare(void)
+{
+	return counts.searches.n_operations >= OPERATIONS_PER_SEARCH * counts.searches.n_searches;
 }
 
 void risk_count_request(const struct application *application, enum risk_request request)
@@ -110,6 +139,10 @@ void risk_count_request(const struct application *application, enum risk_request
 		return;
 	for (size_t i = 0; i <= request; i++)
 		counts.n_requests[i]++;
+	counts.searches.n_operations +=
+	    request == RISK_REQUEST_USE && counts.searches.n_searches > 0;
+	if (are_searches_rare())
+		withdraw(application, RISK_REPEATED_SEARCH, &counts.searches.can_withdraw);
 	end_counting();
 }
 
@@ -134,8 +167,12 @@ void risk_count_search(const struct application *application, uint32_t hash, con
 		repeat->n_requests = counts.n_requests[RISK_REQUEST_CREATE];
 		counts.searches.total += ++repeat->count > FREE_REPEATS;
 	}
-	if (repeat->count >= RISK_REPEATS || counts.searches.total >= TOTAL_REPEATS)
+	if ((repeat->count >= RISK_REPEATS || counts.searches.total >= TOTAL_REPEATS) &&
+	    !are_searches_rare() && !is_reported[RISK_REPEATED_SEARCH]) {
 		report_once(application, RISK_REPEATED_SEARCH, label);
+		counts.searches.can_withdraw = true;
+	}
+	counts.searches.n_searches++;
 	end_counting();
 }
 
@@ -148,6 +185,7 @@ static void forget(struct leaks *leaks, size_t index)
 static void drop_keys(const struct connection *connection)
 {
 	counts.keys.can_withdraw = false;
+	counts.keys.peak = 0;
 	for (size_t i = counts.keys.count; i-- > 0;) {
 		if (counts.keys.suspects[i].connection == connection)
 			forget(&counts.keys, i);
@@ -217,6 +255,9 @@ static void add_suspect(struct leaks *leaks, struct suspect suspect, uint64_t n_
 			leaks->suspects[i].thread = 0;
 	}
 	leaks->suspects[leaks->count++] = suspect;
+	leaks->n_since_peak = leaks->count > leaks->peak ? 0 : leaks->n_since_peak + 1;
+	if (leaks->count > leaks->peak)
+		leaks->peak = leaks->count;
 }
 
 /* Removes a resource from the suspects if the event shows that it is no longer leaked. */
@@ -237,29 +278,35 @@ static void clear_suspect(struct leaks *leaks, struct suspect resource, enum ris
 }
 
 /*
- * Warns when the suspects reach the threshold. Withdraws the warning if the application later
- * reuses or releases most of them, as it does with a cache or a batch.
+ * Returns true if the resources have turned out to be a batch, a cache, or a pool. The application
+ * has then released most of them, replaces old keys with new ones, or goes on working without
+ * opening more sessions.
  */
+static bool is_bounded(const struct leaks *leaks)
+{
+	return leaks->count < RISK_LEAKS / 2 || leaks->n_since_peak >= RISK_LEAKS ||
+	       (leaks == &counts.sessions &&
+		   counts.n_requests[RISK_REQUEST_MANAGE] - leaks->n_requests >= POOL_REQUESTS);
+}
+
+/* Warns when the suspects reach the threshold, and withdraws the warning if they stop growing. */
 static void track(const struct application *application, enum risk risk, struct suspect resource,
     enum risk_event event)
 {
 	const bool is_key = risk == RISK_SESSION_KEY_LEAK;
 	struct leaks *leaks = is_key ? &counts.keys : &counts.sessions;
 
-	if (event == RISK_CREATED) {
+	if (event == RISK_CREATED)
 		add_suspect(leaks, resource,
 		    counts.n_requests[is_key ? RISK_REQUEST_USE : RISK_REQUEST_MANAGE]);
-		if (!is_reported[risk] && leaks->count >= RISK_LEAKS &&
-		    count_leaked(leaks) >= RISK_LEAKS) {
-			report_once(application, risk, "");
-			leaks->can_withdraw = true;
-		}
-		return;
-	}
-	clear_suspect(leaks, resource, event);
-	if (leaks->can_withdraw && leaks->count < RISK_LEAKS / 2) {
-		risk_withdraw(application, risk);
-		leaks->can_withdraw = is_reported[risk] = false;
+	else
+		clear_suspect(leaks, resource, event);
+	if (is_bounded(leaks)) {
+		withdraw(application, risk, &leaks->can_withdraw);
+	} else if (event == RISK_CREATED && !is_reported[risk] && leaks->count >= RISK_LEAKS &&
+		   count_leaked(leaks) >= RISK_LEAKS) {
+		report_once(application, risk, "");
+		leaks->can_withdraw = true;
 	}
 }
 

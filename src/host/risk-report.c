@@ -166,7 +166,7 @@ void risk_report(const struct application *application, enum risk risk, const ch
 	send_warning(application, DIAGNOSTIC_WARNING, risk, label);
 }
 
-void risk_withdraw(const struct application *application, enum risk risk)
+void risk_withdraw(const struct application *application, enum risk risk, const char *label)
 {
-	send_warning(application, DIAGNOSTIC_WITHDRAWAL, risk, "");
+	send_warning(application, DIAGNOSTIC_WITHDRAWAL, risk, label);
 }

@@ -51,9 +51,9 @@ class RunWarningsTest(RunCase):
     def test_searches_for_many_keys_add_up(self):
         said = self.summary("""
 for number in range(10): aes({ck.LABEL: f"tenant {number}"})
-for number in range(70): encrypt(find(f"tenant {number % 10}"))
+for number in range(190): encrypt(find(f"tenant {number % 10}"))
 """, status=0, prelude=HELPERS)
-        self.assertRegex(said, r'succeeded, but.*\n\nWarning 1 of 1 \[repeated-search\].*"tenant 9"')
+        self.assertRegex(said, r'succeeded, but.*\n\nWarning 1 of 1 \[repeated-search\].*"tenant \d"')
 
     def test_polling_caches_batches_and_pools_are_quiet(self):
         self.assertEqual([], self.warnings("""
@@ -72,6 +72,24 @@ for _ in range(60):
     own = module.open()
     encrypt(own.generate(p.AES_GEN, {ck.VALUE_LEN: 32, ck.ENCRYPT: True}), own)
     own.call("C_CloseSession")
+"""))
+
+    def test_rare_searches_and_bounded_resources_are_quiet(self):
+        self.assertEqual([], self.warnings("""
+for _ in range(30): encrypt(find())
+for _ in range(300): encrypt(key)
+recent = []
+for _ in range(150):
+    recent.append(aes({})); encrypt(recent[-1])
+    if len(recent) > 64: session.call("C_DestroyObject", recent.pop(0))
+pool = []
+for _ in range(64): pool.append(module.open()); encrypt(key, pool[-1])
+for _ in range(120): encrypt(key, pool[-1])
+"""))
+        self.assertEqual(["session-key-leak"], self.warnings("""
+for number in range(300):
+    own = aes({}); encrypt(own)
+    if number % 3: session.call("C_DestroyObject", own)
 """))
 
     def test_a_session_for_each_thread_is_a_leak_only_if_the_thread_ends(self):
