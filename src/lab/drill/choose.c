@@ -177,7 +177,7 @@ int drill_choose_trials(const struct setup *setup, struct drill *drill, struct e
  */
 static bool is_worth_repeating(const struct setup *setup, const struct drill_trial *trial)
 {
-	return trial->was_injected && !drill_has_timeout(trial) &&
+	return trial->was_injected && !drill_has_timeout(trial) && !trial->lapse.lacks_login &&
 	       drill_severity(trial) <
 		   (setup->request->fail_on == DRILL_LOST ? DRILL_LOST : DRILL_SILENT);
 }

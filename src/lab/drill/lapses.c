@@ -38,6 +38,7 @@ struct event_log {
 	struct drill_names untested;
 	struct streak *streaks;
 	size_t n_streaks;
+	unsigned n_completed_before_fault;
 	long faulted_process; /* The process that received the fault, or 0. */
 	long faulted_thread;  /* The thread that received the fault, until its call has failed. */
 };
@@ -123,6 +124,7 @@ static void add_event(struct event_log *log, char *const columns[COLUMNS])
 	if (event == EVENT_FAULT) {
 		log->faulted_process = process;
 		log->faulted_thread = thread;
+		log->n_completed_before_fault = log->work.n_completed;
 		end_streak(log, process);
 	} else if (event == EVENT_COMPLETED) {
 		add_completed(log, columns[TEXT]);
@@ -211,23 +213,47 @@ static bool never_recovered(const struct setup *setup, const struct event_log *l
 	return run->status == 0 || run->timed_out || kept_trying(streak);
 }
 
+/*
+ * Returns true if the command completed nothing after the fault, although much work was left. This
+ * is how a service behaves if the thread that talks to the HSM has died.
+ */
+static bool stopped_working(const struct setup *setup, const struct event_log *log)
+{
+	const unsigned n_completed = log->work.n_completed;
+
+	return n_completed == log->n_completed_before_fault &&
+	       n_completed + FAILURES_MIN < setup->work[0].n_completed &&
+	       n_completed + FAILURES_MIN < setup->work[1].n_completed;
+}
+
 static struct drill_lapse find_lapse(
     const struct setup *setup, const struct event_log *log, const struct drill_trial *trial)
 {
 	const struct streak *streak = find_streak(log, log->faulted_process);
 	const struct drill_change *change = trial->change;
+	const bool *allows = setup->request->allows;
 	const unsigned n_completed = count_completed(&log->work, change->kind);
 	const unsigned n_expected = count_completed(&setup->work[0], change->kind);
 
-	if (streak && never_recovered(setup, log, streak, trial->runs))
-		return (struct drill_lapse){.reason = REASON_NO_RECOVERY,
-		    .program = pool_text(setup->pool, streak->program),
-		    .error = pool_text(setup->pool, streak->error),
-		    .n_failed = streak->count,
-		    .lacks_login = change->is_operation && trial->fault == TRIAL_UNREACHABLE &&
-				   strcmp(streak->error, NOT_LOGGED_IN) == 0};
+	if (streak && never_recovered(setup, log, streak, trial->runs)) {
+		const bool lacks_login = change->is_operation &&
+					 trial->fault == TRIAL_UNREACHABLE &&
+					 strcmp(streak->error, NOT_LOGGED_IN) == 0;
+
+		/* A user who doubts the guess about the login also doubts that these calls fail. */
+		if (lacks_login || !allows[REASON_NO_RECOVERY])
+			return (struct drill_lapse){.reason = REASON_NO_RECOVERY,
+			    .program = pool_text(setup->pool, streak->program),
+			    .error = pool_text(setup->pool, streak->error),
+			    .n_failed = streak->count,
+			    .lacks_login = lacks_login};
+	}
+	if (!change->is_operation || trial->runs[0].status != 0)
+		return (struct drill_lapse){.reason = REASON_NONE};
+	if (allows[REASON_IGNORED_ERROR] && stopped_working(setup, log))
+		return (struct drill_lapse){.reason = REASON_NO_RECOVERY};
 	/* A missing operation proves nothing if the number of operations varies between runs. */
-	if (change->is_operation && trial->runs[0].status == 0 && n_completed < n_expected &&
+	if (n_completed < n_expected &&
 	    n_expected == count_completed(&setup->work[1], change->kind))
 		return (struct drill_lapse){.reason = REASON_IGNORED_ERROR,
 		    .n_completed = n_completed,
@@ -248,7 +274,7 @@ int lapses_check(
 	if (rc == 0 && log.faulted_process != 0)
 		trial->lapse = find_lapse(setup, &log, trial);
 	if (setup->request->allows[trial->lapse.reason])
-		trial->lapse = (struct drill_lapse){.reason = REASON_NONE};
+		trial->lapse.reason = REASON_NONE;
 	bytes_done(&log.text);
 	return rc;
 }

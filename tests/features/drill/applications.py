@@ -59,6 +59,10 @@ class ApplicationTest(DrillCase):
         self.assertEqual((1, ("same", None, 1), ("silent", "ignored-error", 1)),
                          self.outcomes(NEVER_RECOVERS, [OUTAGE, THROTTLING], "--allow-no-recovery"))
 
+    def test_service_that_stops_sending_requests_has_not_recovered(self):
+        self.assertEqual((1, ("stuck", "no-recovery", 1), ("same", None, 1)), self.outcomes(
+            "all(works(key) for _ in range(10))", [THROTTLING, "encrypt:10:throttled"], "--allow-failed-requests"))
+
     def test_failed_command_is_rerun_only_if_its_process_gave_up(self):
         self.assertEqual((1, ("stuck", "no-recovery", 1)),
                          self.outcomes(NEVER_RECOVERS + "; sys.exit(not all(results))", [OUTAGE]))

@@ -52,6 +52,19 @@
 	"        if (attempt == 3) throw e;\n"                                                     \
 	"    }\n"                                                                                  \
 	"}\n"
+#define LOG_IN_WITH_SUNPKCS11                                                                      \
+	"for (int attempt = 0; ; attempt++) {\n"                                                   \
+	"    try {\n"                                                                              \
+	"        if (attempt > 0) {\n"                                                             \
+	"            Thread.sleep(100L << attempt);\n"                                             \
+	"            keyStore.load(null, pin); // SunPKCS11 logs in again.\n"                      \
+	"            key = keyStore.getKey(alias, null);\n"                                        \
+	"        }\n"                                                                              \
+	"        return sign(key, data);\n"                                                        \
+	"    } catch (Exception e) {\n"                                                            \
+	"        if (attempt == 3) throw e;\n"                                                     \
+	"    }\n"                                                                                  \
+	"}\n"
 #define SEE_GUIDE "The manual's page services.md has complete programs in Python and Java."
 
 #define IGNORED_ERROR "ignored-error", "The command reports success after an operation failed"
@@ -101,9 +114,9 @@ static const struct row {
 	    "mkdir -p \"$state\"\n"}},
     {PROBLEM_NO_LOGIN, RESOURCE_OTHER,
 	{"no-login", "The application doesn't log in again after a lost connection",
-	    "After an error, close the sessions, log in again, find your keys again, and "
+	    "After an error, log in again, find your keys again, and "
 	    "retry. " SEE_GUIDE,
-	    RECONNECT}},
+	    RECONNECT, LOG_IN_WITH_SUNPKCS11}},
     {PROBLEM_NO_RECOVERY, RESOURCE_OTHER,
 	{"no-recovery", "The application doesn't recover from a temporary failure",
 	    "After an error, don't reuse anything that you obtained before it. Find your token "

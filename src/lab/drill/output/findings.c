@@ -153,14 +153,19 @@ static void say_lapse(struct page *page, const struct drill_trial *trial)
 {
 	const struct drill_lapse *lapse = &trial->lapse;
 
-	if (lapse->reason == REASON_NO_RECOVERY) {
+	if (lapse->reason == REASON_NO_RECOVERY && lapse->n_failed == 0) {
+		page_say(
+		    page, "The fault ended, but the command never completed another operation. ");
+	} else if (lapse->reason == REASON_NO_RECOVERY) {
+		const char *period = strrchr(lapse->error, '.');
+
 		page_say(page, "The fault ended, but the process ");
 		page_quote(page, lapse->program);
 		page_say(page,
 		    " never worked again. Its last %u calls failed, and the last error was ",
 		    lapse->n_failed);
 		page_quote(page, lapse->error);
-		page_say(page, ". ");
+		page_say(page, "%s", period && period[1] == '\0' ? " " : ". ");
 	} else if (lapse->reason == REASON_IGNORED_ERROR) {
 		page_say(page, "The command completed only %u of the baseline's %u '%s' %s. ",
 		    lapse->n_completed, lapse->n_expected, trial->change->kind,
@@ -221,7 +226,9 @@ static void put_impact(struct page *page, const struct drill_trial *trial)
 	if (trial->lapse.reason == REASON_NO_RECOVERY)
 		page_say(page,
 		    "In production, the application would be down until someone restarts it. "
-		    "The drill didn't rerun the command, because a restart hides this bug.");
+		    "The drill didn't rerun the command, because a restart hides this bug. If the "
+		    "application waits before it reconnects, make your test send requests for "
+		    "longer than that.");
 	else if (drill_has_damage(trial))
 		page_say(page, "The command caused damage: a resource was duplicated, deleted, or "
 			       "made inaccessible. Rerunning the command didn't undo the damage.");
@@ -250,7 +257,7 @@ static void put_facts(
 	put_status(page, drill, trial);
 	put_differences(page, &trial->differences, max);
 	put_impact(page, trial);
-	if (trial->lapse.lacks_login)
+	if (trial->lapse.reason == REASON_NO_RECOVERY && trial->lapse.lacks_login)
 		put_login_guess(page);
 }
 
