@@ -90,7 +90,8 @@ static void advise_steps(
 	bool needs_login = misses & (BIT(MISS_MFA) | BIT(MISS_LOGIN)) || (needs_wait && uses_mfa);
 
 	if (!needs_login && !again) {
-		bytes_append_text(text, " Later commands log in to those HSMs automatically.");
+		bytes_append_text(
+		    text, " The client logs in automatically once an HSM is available.");
 		return;
 	}
 	if (needs_wait)
