@@ -37,8 +37,9 @@ int partition_fill_users(
 			rc = store_user_remove(store, partition->row.id, existing[i].name, err);
 	}
 	free(existing);
+	/* Check that the last user fits after all the others have been added. */
 	if (!rc)
-		rc = partition_check_user_room(partition, (int64_t)count, err);
+		rc = partition_check_user_room(partition, (int64_t)count - 1, err);
 	for (size_t i = 0; !rc && i < count; i++)
 		rc = add_user(partition, &users[i], err);
 	return rc;
