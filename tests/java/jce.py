@@ -91,6 +91,12 @@ class Services(JavaTest):
         self.java("-Xms48m", "-Xmx48m", "-XX:+AlwaysPreTouch", "Load")
 
 
+class Quorum(JavaTest):
+    def test_keys_with_a_usage_quorum_are_rejected(self):
+        self.start("quorum")
+        self.java("Quorum", env={**USER, **ALICE})
+
+
 class Settings(JavaTest):
     def test_application_works_with_each_strict_and_logs_setting(self):
         for setting in ("strict", "off"), ("strict", "on"), ("logs", "changes"):

@@ -10,8 +10,8 @@ endif
 sources = []
 foreach name : ['Advice', 'Advised', 'AesWrapping', 'Blocks', 'Closing', 'Clusters', 'Codes', 'Controlled',
     'Derivation', 'Ecdsa', 'EcTls', 'Edwards', 'Extraction', 'FirstInList', 'Gcm', 'Generation', 'Idle', 'KeyStores',
-    'Life', 'Load', 'Logins', 'Mistakes', 'Mldsa', 'NeedsOptions', 'Program', 'Released', 'Risks', 'Rsa',
-    'RsaWrapping', 'Shared', 'Tls', 'Unapproved']
+    'Life', 'Load', 'Logins', 'Mistakes', 'Mldsa', 'NeedsOptions', 'Program', 'Quorum', 'Released', 'Risks',
+    'Rsa', 'RsaWrapping', 'Shared', 'Tls', 'Unapproved']
   sources += files('src' / name + '.java')
 endforeach
 class_path = ':'.join([jce[0].full_path()] + bouncy_castle)
@@ -32,6 +32,8 @@ foreach name : ['Services', 'Estates', 'Tools'] + (is_sanitized ? [] : ['Systems
   test('java/jce' / name.to_lower(), python, args: [files('jce.py'), name], depends: [programs, jce, java_programs],
     env: java_env, suite: ['applications', 'long', name == 'Tools' ? [] : 'thorough'], timeout: 240, priority: 5)
 endforeach
+test('java/jce/quorum', python, args: [files('jce.py'), 'Quorum'], depends: [programs, jce, java_programs],
+  env: java_env, suite: ['applications', 'long'], timeout: 240)
 test('java/jce/settings', python, args: [files('jce.py'), 'Settings'], depends: [programs, jce, java_programs],
   env: java_env, suite: ['applications', 'long', 'thorough'], timeout: 240)
 unsanitized += [['its scripts would preload the sanitizer into every program, not only the JVM', ['java/jce/advice']]]
