@@ -1,0 +1,376 @@
+/*
+ * Tests the requests that the client itself rejects, such as those during which an HSM becomes
+ * unreachable. Each test also makes a similar request that succeeds.
+ */
+#include "client/private.h"
+#include "localhsm/held-token.h"
+#include "localhsm/hsm-user.h"
+#include "localhsm/key-numbers.h"
+#include "localhsm/mfa.h"
+#include "client-quorum-fixture.h"
+#include "clone-fixture.h"
+
+static void setup_alice(void)
+{
+	setup_clone();
+	succeed(log_in_to(connection, "admin", ROLE_ADMIN));
+	succeed(create("alice", ROLE_CRYPTO_USER, NULL));
+	succeed(client_logout(connection, &err));
+	succeed(log_in_to(connection, "alice", ROLE_CRYPTO_USER));
+}
+
+static void log_in_again(const char *name, enum user_role role)
+{
+	succeed(client_logout(connection, &err));
+	succeed(log_in_to(connection, name, role));
+}
+
+/* Generates an AES key that can wrap, and returns its reference. */
+static uint64_t generate_aes(bool is_session)
+{
+	struct attribute_value wrap = {.attribute = ATTR_WRAP, .text = "true", .flag = true};
+	const struct attribute_list attributes = {&wrap, 1};
+	const struct key_template template = {
+	    .label = "aes", .attributes = &attributes, .session = is_session};
+	struct key_view key;
+	uint64_t reference;
+
+	succeed(
+	    key_generate(connection, SECRET_SPEC(KEY_AES, 32), &template, &key, NULL, NULL, &err));
+	reference = key.reference;
+	key_view_done(&key);
+	return reference;
+}
+
+START_TEST(a_session_key_becomes_a_token_key_only_with_two_hsms)
+{
+	const struct attribute_value token = {
+	    .attribute = ATTR_TOKEN, .text = "true", .flag = true};
+	const uint64_t key = generate_aes(true);
+
+	set_fault(second.hsm_id, true);
+	refuse(key_set_attribute(connection, KEY_HANDLE(key), &token, NULL, &err),
+	    ERR_KEY_AVAILABILITY, "at least 2 HSMs");
+	set_fault(second.hsm_id, false);
+	succeed(key_set_attribute(connection, KEY_HANDLE(key), &token, NULL, &err));
+}
+END_TEST
+
+/* Creates an AES key, and calls interrupt() after the request is validated. */
+static int create_interrupted(bool is_session, void (*interrupt)(void))
+{
+	const struct key_kind kind = {{KEY_AES, 16}, KEY_CLASS_SECRET, .is_complete = true};
+	const struct key_template template = {.label = "aes", .session = is_session};
+	struct secret material = SECRET_INIT;
+	struct key_object key;
+	struct key_view view;
+	int rc;
+
+	ck_assert_int_eq(secret_set_text(&material, "0123456789abcdef"), 0);
+	succeed(make_prepare(connection, KEY_GENERATED, &kind, &template, &key, &err));
+	interrupt();
+	rc = make_finish(connection, &key, &material, NULL, NULL, &view, &err);
+	if (rc == 0)
+		key_view_done(&view);
+	secret_done(&material);
+	key_object_done(&key);
+	return rc;
+}
+
+static void lose_second_hsm(void)
+{
+	fault(second.hsm_id, true);
+}
+
+static void log_out(void)
+{
+	succeed(client_logout(connection, &err));
+}
+
+START_TEST(a_new_token_key_needs_two_hsms_until_it_is_stored)
+{
+	refuse(create_interrupted(false, lose_second_hsm), ERR_KEY_AVAILABILITY, "at least 2 HSMs");
+	set_fault(second.hsm_id, false);
+	succeed(create_interrupted(true, lose_second_hsm));
+}
+END_TEST
+
+START_TEST(a_new_session_key_needs_a_login_until_it_is_stored)
+{
+	succeed(create_interrupted(true, connect_both));
+	refuse(create_interrupted(true, log_out), ERR_USER_REQUIRED, "");
+}
+END_TEST
+
+START_TEST(a_random_reference_that_is_in_use_is_skipped)
+{
+	const uint64_t seed = machine.seed;
+	const uint64_t key = generate_aes(false);
+
+	machine.seed = seed;
+	ck_assert_uint_ne(generate_aes(false), key);
+	ck_assert_uint_eq(count_keys("attr.label=aes"), 2);
+}
+END_TEST
+
+START_TEST(a_consecutive_reference_that_is_in_use_is_skipped)
+{
+	uint64_t key;
+
+	succeed(estate_set(estate, "logs", "changes", &err));
+	connect_both();
+	key = generate_aes(true);
+	ck_assert_uint_ne(key & HANDLE_COUNTED, 0);
+	connection->handles--;
+	ck_assert_uint_eq(generate_aes(true), key + 1);
+}
+END_TEST
+
+START_TEST(a_key_pair_needs_a_template_for_the_public_key)
+{
+	const struct key_template template = {.label = "pair"};
+	struct key_view key;
+
+	refuse(
+	    key_generate(connection, EC_SPEC(CURVE_SECP256R1), &template, &key, NULL, NULL, &err),
+	    ERR_KEY_TYPE_MISMATCH, "come in pairs");
+	succeed(make_pair("pair", CURVE_SECP256R1, false));
+}
+END_TEST
+
+START_TEST(an_ed25519_key_cannot_be_imported_in_plaintext)
+{
+	static const unsigned char scalar[32] = {1};
+	const struct key_template template = {.label = "imported"};
+	struct key_numbers numbers = {.value = {scalar, sizeof(scalar)}, .curve = CURVE_ED25519};
+	struct key_view key;
+
+	refuse(key_create(connection, &template, KEY_EC, KEY_CLASS_PRIVATE, &numbers, &key, &err),
+	    ERR_KEY_TYPE_MISMATCH, "cannot be imported in plaintext");
+	numbers.curve = CURVE_SECP256R1;
+	succeed(key_create(connection, &template, KEY_EC, KEY_CLASS_PRIVATE, &numbers, &key, &err));
+	key_view_done(&key);
+}
+END_TEST
+
+static int export_public_key(const char *word)
+{
+	struct key_filter filter = filter_of(word);
+	struct bytes pem = BYTES_INIT;
+	int rc = key_export_public_pem(connection, &filter, &pem, &err);
+
+	key_filter_done(&filter);
+	bytes_done(&pem);
+	return rc;
+}
+
+/* Each statement removes one key of the pair from one HSM. */
+static const char *const removals[] = {
+    "DELETE FROM key WHERE number = (SELECT number FROM key ORDER BY handle LIMIT 1)",
+    "DELETE FROM key WHERE number = (SELECT number FROM key ORDER BY handle DESC LIMIT 1)",
+};
+
+START_TEST(exporting_from_a_pair_needs_both_keys_on_two_hsms)
+{
+	succeed(make_pair("partial", CURVE_SECP256R1, false));
+	run_sql(removals[_i]);
+	refuse(export_public_key("attr.label=partial"), ERR_KEY_AVAILABILITY, "at least 2 HSMs");
+	succeed(make_pair("complete", CURVE_SECP256R1, false));
+	succeed(export_public_key("attr.label=complete"));
+}
+END_TEST
+
+/* Receives a wrapped key, and makes the HSM in 'context' unreachable. */
+static int lose_hsm(void *context, const struct wrapped_key *wrapped, struct error *unused)
+{
+	(void)unused;
+	ck_assert_uint_gt(wrapped->data.len, 0);
+	fault(context, true);
+	return 0;
+}
+
+static int wrap_and_lose(uint64_t key, struct hsm_view *hsm)
+{
+	const struct wrap_parameters parameters = {.mechanism = WRAP_AES_ZERO_PAD};
+	const struct wrap_keeper keeper = {lose_hsm, hsm->hsm_id};
+	struct wrapped_key wrapped = WRAPPED_KEY_INIT;
+	int rc = key_wrap(connection, &parameters, KEY_HANDLE(key), KEY_HANDLE(key), NULL, &keeper,
+	    &wrapped, &err);
+
+	wrapped_key_done(&wrapped);
+	return rc;
+}
+
+START_TEST(wrapping_fails_if_the_hsm_cannot_record_it)
+{
+	const uint64_t key = generate_aes(true);
+
+	succeed(wrap_and_lose(key, &second));
+	set_fault(second.hsm_id, false);
+	refuse(wrap_and_lose(key, &first), ERR_HSM_DISCONNECTED, "disconnected");
+}
+END_TEST
+
+START_TEST(deleting_a_session_key_fails_if_its_hsm_is_lost)
+{
+	uint64_t key = generate_aes(true);
+
+	succeed(key_end_session_keys(connection, &key, 1, &err));
+	key = generate_aes(true);
+	fault(first.hsm_id, true);
+	refuse(
+	    key_end_session_keys(connection, &key, 1, &err), ERR_KEY_NOT_SINGLE, "matched 0 keys");
+}
+END_TEST
+
+START_TEST(replicating_a_key_needs_two_hsms_in_the_source)
+{
+	const uint64_t key = generate_aes(false);
+	struct key_view copy;
+
+	succeed(log_in_to(destination, "admin", ROLE_ADMIN));
+	succeed(user_create(destination, "alice", ROLE_CRYPTO_USER, &password, NULL, &err));
+	set_fault(second.hsm_id, true);
+	refuse(key_replicate(connection, destination, KEY_HANDLE(key), &copy, &err),
+	    ERR_KEY_AVAILABILITY, "at least 2 HSMs");
+	set_fault(second.hsm_id, false);
+	succeed(key_replicate(connection, destination, KEY_HANDLE(key), &copy, &err));
+	key_view_done(&copy);
+}
+END_TEST
+
+START_TEST(a_user_who_differs_between_hsms_is_not_replicated)
+{
+	struct user_view copy;
+
+	succeed(log_in_to(destination, "admin", ROLE_ADMIN));
+	log_in_again("admin", ROLE_ADMIN);
+	succeed(create("bob", ROLE_CRYPTO_USER, NULL));
+	log_in_again("alice", ROLE_CRYPTO_USER);
+	set_fault(second.hsm_id, true);
+	succeed(register_key(ALICE_KEY));
+	set_fault(second.hsm_id, false);
+	log_in_again("admin", ROLE_ADMIN);
+	refuse(user_replicate(connection, destination, "alice", ROLE_CRYPTO_USER, &copy, &err),
+	    ERR_USER_INCONSISTENT, "inconsistent");
+	succeed(user_replicate(connection, destination, "bob", ROLE_CRYPTO_USER, &copy, &err));
+}
+END_TEST
+
+START_TEST(a_login_that_the_hsm_has_dropped_is_not_used)
+{
+	const int64_t login = connection->links[0].session.login;
+
+	connect_both();
+	ck_assert_int_eq(connection->links[0].session.login, login);
+	generate_aes(true);
+	run_sql("DELETE FROM login");
+	connect_both();
+	ck_assert_ptr_null(session_keys_next(
+	    &connection->links[0].session.keys, &(const struct key_query){0}, NULL));
+}
+END_TEST
+
+START_TEST(mfa_needs_a_signature_only_for_each_hsm_that_sent_a_challenge)
+{
+	log_out();
+	set_fault(second.hsm_id, true);
+	succeed(mfa_ask(connection, path_of("signed"), &err));
+	sign_token("signed", ALICE_KEY);
+	set_fault(second.hsm_id, false);
+	succeed(
+	    mfa_login(connection, "alice", ROLE_CRYPTO_USER, &password, path_of("signed"), &err));
+
+	log_out();
+	succeed(mfa_ask(connection, path_of("unsigned"), &err));
+	refuse(mfa_login(connection, "alice", ROLE_CRYPTO_USER, &password, path_of("signed"), &err),
+	    ERR_QUORUM_NO_SIGNATURES, "No token signatures");
+}
+END_TEST
+
+/* Reads a Client SDK 3 approval file whose only approver has the given signature file. */
+static int read_approval(const char *signature_path)
+{
+	struct quorum_approval *approval = NULL;
+	struct bytes text = BYTES_INIT;
+	int rc;
+
+	bytes_append_format(&text,
+	    "Token File Path = %s/data;\nNumber of Approvals = 1;\nApprover Type = 2;\n"
+	    "Approver Name = admin;\nApproval File = %s;\n",
+	    client_dir, signature_path);
+	write_file("approval", bytes_text(&text), text.len);
+	rc = approval_file_read(path_of("approval"), &approval, &err);
+	quorum_approval_free(approval);
+	bytes_done(&text);
+	return rc;
+}
+
+START_TEST(an_approval_file_must_name_each_signature_file)
+{
+	write_file("data", "data", 4);
+	succeed(read_approval(path_of("data")));
+	refuse(read_approval(""), ERR_APPROVAL_FILE, "'Approval File' needs a value");
+}
+END_TEST
+
+/* Reads a Client SDK 3 MFA file that has the given public key, and frees the key. */
+static int read_authdata(struct bytes spki)
+{
+	struct bytes text = BYTES_INIT;
+	struct authdata *authdata = NULL;
+	int rc;
+
+	bytes_append_text(
+	    &text, "{\"Version\": \"1.0\", \"PublicKey\": \"-----BEGIN PUBLIC KEY-----\\n");
+	bytes_append_base64(&text, spki.data, spki.len);
+	bytes_append_format(&text,
+	    "\\n-----END PUBLIC KEY-----\\n\", \"Data\": [{\"Digest\": \"%043d=\","
+	    " \"Signature\": \"AAAA\"}]}",
+	    0);
+	write_file("authdata", bytes_text(&text), text.len);
+	rc = authdata_read(path_of("authdata"), true, &authdata, &err);
+	authdata_free(authdata);
+	bytes_done(&text);
+	bytes_done(&spki);
+	return rc;
+}
+
+START_TEST(an_mfa_file_must_have_an_rsa_key)
+{
+	struct secret private_key = SECRET_INIT;
+	struct bytes spki = BYTES_INIT;
+
+	succeed(crypto_generate(EC_SPEC(CURVE_SECP256R1), &private_key, &spki, &err));
+	secret_done(&private_key);
+	refuse(read_authdata(spki), ERR_PUBLIC_KEY_KIND, "RSA");
+	succeed(read_authdata(public_key(ADMIN_KEY)));
+}
+END_TEST
+
+int main(void)
+{
+	Suite *suite = suite_create("client-key-rejections");
+	TCase *tests = tcase_create("tests");
+
+	add_fixtures(tests, prepare_clones, setup_alice);
+	tcase_add_test(tests, a_session_key_becomes_a_token_key_only_with_two_hsms);
+	tcase_add_test(tests, a_new_token_key_needs_two_hsms_until_it_is_stored);
+	tcase_add_test(tests, a_new_session_key_needs_a_login_until_it_is_stored);
+	tcase_add_test(tests, a_random_reference_that_is_in_use_is_skipped);
+	tcase_add_test(tests, a_consecutive_reference_that_is_in_use_is_skipped);
+	tcase_add_test(tests, a_key_pair_needs_a_template_for_the_public_key);
+	tcase_add_test(tests, an_ed25519_key_cannot_be_imported_in_plaintext);
+	tcase_add_loop_test(
+	    tests, exporting_from_a_pair_needs_both_keys_on_two_hsms, 0, ARRAY_LENGTH(removals));
+	tcase_add_test(tests, wrapping_fails_if_the_hsm_cannot_record_it);
+	tcase_add_test(tests, deleting_a_session_key_fails_if_its_hsm_is_lost);
+	tcase_add_test(tests, replicating_a_key_needs_two_hsms_in_the_source);
+	tcase_add_test(tests, a_user_who_differs_between_hsms_is_not_replicated);
+	tcase_add_test(tests, a_login_that_the_hsm_has_dropped_is_not_used);
+	tcase_add_test(tests, mfa_needs_a_signature_only_for_each_hsm_that_sent_a_challenge);
+	tcase_add_test(tests, an_approval_file_must_name_each_signature_file);
+	tcase_add_test(tests, an_mfa_file_must_have_an_rsa_key);
+	suite_add_tcase(suite, tests);
+	return unit_run(suite);
+}
