@@ -7,11 +7,12 @@ test('classic/luna/appliance', python, args: files('luna/appliance.py'),
 # The remaining tests use keys in Luna partitions through ckdemo's menu.
 foreach name : ['dialogue', 'mechanisms', 'rules']
   test('classic/ckdemo' / name, python, args: files('ckdemo' / name + '.py'),
-    depends: tested, env: test_env, suite: 'transcripts', timeout: 180)
+    depends: tested, env: test_env, suite: ['transcripts', name == 'dialogue' ? [] : 'thorough'], timeout: 180)
 endforeach
 
 foreach name : ['classic', 'classic-master-key']
   test('runbooks/published' / name, find_program('env'),
     args: ['MODULE=' + pkcs11_module.full_path(), bash.full_path(), tests / 'runbooks' / 'published.sh', name],
-    depends: [tested, pkcs11_module], env: test_env, suite: ['runbooks', 'long'], timeout: 120)
+    depends: [tested, pkcs11_module], env: test_env,
+    suite: ['runbooks', 'long', name == 'classic' ? [] : 'thorough'], timeout: 120)
 endforeach

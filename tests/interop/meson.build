@@ -28,7 +28,7 @@ foreach name : ['key_files', 'sign', 'softhsm', 'wrap']
 endforeach
 
 test('interop/cloudhsm_mgmt_util', python, args: files('cloudhsm_mgmt_util.py'), depends: [programs, evp, softhsm],
-  env: interop_env, suite: 'interop', timeout: 300)
+  env: interop_env, suite: ['interop', 'thorough'], timeout: 300)
 
 test('interop/key_mgmt_util', python, args: files('key_mgmt_util.py'), depends: [programs, evp, softhsm],
   env: interop_env, suite: ['interop', 'thorough'], timeout: 300)

@@ -7,4 +7,4 @@ test('sdk3/look', python, args: [files('look.py'), look_toy],
 test('sdk3/translate', python, args: files('translate.py'),
   depends: judged, env: table_env, suite: ['runbooks', 'thorough'], timeout: 180)
 test('sdk3/dialect', python, args: files('dialect.py'),
-  depends: judged, env: table_env, suite: 'terminal', timeout: 300)
+  depends: judged, env: table_env, suite: ['terminal', 'thorough'], timeout: 300)

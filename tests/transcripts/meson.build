@@ -1,5 +1,6 @@
 # Defines one test for each folder of transcripts. The crypto and wrap folders are slow, so they are in the 'long'
-# suite. Sanitizer runs lose nothing by skipping them, because the unit tests cover the same code.
+# suite. Sanitizer runs lose nothing by skipping them, because the unit tests cover the same code. Keep every folder
+# out of the 'thorough' suite, so that the default tests run every command.
 
 transcript_folders = []
 foreach noun : ['classic', 'cluster', 'cloudhsm_mgmt_util', 'configure', 'control-plane', 'crypto', 'key', 'key_mgmt_util',
@@ -9,7 +10,7 @@ foreach noun : ['classic', 'cluster', 'cloudhsm_mgmt_util', 'configure', 'contro
   test('transcripts' / noun, python,
     args: [files('run.py'), '--first-modes', meson.current_source_dir() / noun],
     depends: tested, env: test_env,
-    suite: ['transcripts', noun in ['crypto', 'wrap'] ? ['long', 'thorough'] : [],
+    suite: ['transcripts', noun in ['crypto', 'wrap'] ? 'long' : [],
       noun in ['key', 'login', 'user'] ? 'quick' : []],
     timeout: 300)
 endforeach
