@@ -115,13 +115,15 @@ END_TEST
 
 START_TEST(a_consecutive_reference_that_is_in_use_is_skipped)
 {
-	uint64_t key;
+	uint64_t key = 0;
 
 	succeed(estate_set(estate, "logs", "changes", &err));
 	connect_both();
-	key = generate_aes(true);
+	/* A failed request is retried, which would hide a single collision. */
+	for (size_t i = 0; i < 5; i++)
+		key = generate_aes(true);
 	ck_assert_uint_ne(key & HANDLE_COUNTED, 0);
-	connection->handles--;
+	connection->handles -= 5;
 	ck_assert_uint_eq(generate_aes(true), key + 1);
 }
 END_TEST
