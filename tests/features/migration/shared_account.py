@@ -144,7 +144,8 @@ class Account:
                 name, targets = call["eventName"], resources_in(call["requestParameters"])
                 created = resources_in(call["responseElements"]) - targets if CREATES.match(name) else set()
                 found[call["eventID"]] = Event(name, targets, created)
-        for cluster_id in self.clusters():
+        # A new cluster has no audit log until it has an HSM.
+        for cluster_id in (name for name, each in self.clusters().items() if each["Hsms"]):
             for entry in self.localhsm(f"audit-log --cluster-id {cluster_id}")["data"]["events"]:
                 match = AUDITED.search(entry["message"])
                 if match:
