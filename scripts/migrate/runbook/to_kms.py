@@ -47,6 +47,7 @@ from .wrapping import OAEP, check_wrappable, describe_transport_key
 
 EARLIER_PROOFS = {SECOND_IMPORT: EARLIER_SECOND_IMPORT}
 IMPORTED = "imported"  # A saved record of the KMS keys that have received their material.
+FOREIGN_KEY = "This directory didn't create the KMS key, so someone else may control it."
 
 
 def is_temporary(failure: Failure) -> bool:
@@ -149,9 +150,18 @@ class Route(CopyingRoute):
                 raise
             state = "Deleted"
         if state == "Enabled":
-            self.results.succeed(row, detail)
+            self._succeed(row, detail)
         else:
             self._fail_unusable_import(row, state)
+
+    def _succeed(self, row: Row, detail: str = "") -> None:
+        if not self.ledger.owns(row.new_reference):
+            detail = f"{FOREIGN_KEY} {detail}".strip()
+            self.report.note("These keys were already in AWS KMS. This directory didn't create their KMS keys, so "
+                             "someone else may control them. Check each key policy before you use the key. To import "
+                             "a key into a separate KMS key, name it with --repair, and pass --allow-duplicates.",
+                             f"key:{row.reference} is in {row.new_reference}")
+        self.results.succeed(row, detail)
 
     def _fail_unusable_import(self, row: Row, state: str) -> None:
         self.results.fail_finished(row, f"The key was imported, but the resulting KMS key {row.new_reference} is now "
@@ -162,7 +172,8 @@ class Route(CopyingRoute):
         if kms_key and not self.ledger.owns(kms_key.arn):
             if self.options.allow_duplicates:
                 kms_key = None
-            elif kms_key.state != "Enabled" or key.key_class == "secret-key":  # Verifying it would need an import.
+            elif kms_key.state != "Enabled" or key.key_class == "secret-key" or self.options.key_policy:
+                # Verifying the key would need an import, or the operator expects a policy that it may not have.
                 raise Failure(f"The description or tags of KMS key {kms_key.arn} name this key, but this directory "
                               "didn't create that KMS key. If it is yours, check its key policy, and pass --adopt "
                               f"{kms_key.arn}. To create a separate KMS key instead, pass --allow-duplicates.")
@@ -179,7 +190,7 @@ class Route(CopyingRoute):
         except Failure as failure:
             self.results.fail(row, str(failure))
         else:
-            self.results.succeed(row)
+            self._succeed(row)
 
     def _provide_material(self, key: Key, kms_key: KmsKey) -> KmsKey:
         if kms_key.state not in ("Enabled", "PendingImport"):
@@ -276,7 +287,7 @@ class Route(CopyingRoute):
                 raise Failure(f"The plan pairs this public key with the private key {private}, but they don't match. "
                               f"{self.source_check.replan_advice()}")
         row.new_reference, row.proof = private_row.new_reference, PUBLIC_KEY
-        self.results.succeed(row)
+        self._succeed(row)
 
     # The final check
 

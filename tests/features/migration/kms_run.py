@@ -5,9 +5,12 @@ import json
 import shutil
 
 import lab
-from runbook_case import REGION, SOURCE, SmallEstate
+from runbook_case import REGION, SOURCE, SmallEstate, login
 
 ONE_KEY = "--to", "kms", "--filter", "attr.label=data"
+POLICY = {"Version": "2012-10-17", "Statement": [{
+    "Sid": "Two  spaces", "Effect": "Allow", "Principal": {"AWS": "arn:aws:iam::111122223333:root"},
+    "Action": "kms:*", "Resource": "*"}]}
 
 
 class KmsKeyTest(SmallEstate):
@@ -71,13 +74,27 @@ class KmsKeyTest(SmallEstate):
         self.estate.write("policy.json", "{}")
         self.assertIn("no 'Statement'", self.migrate("--key-policy", "policy.json", status=1).stderr)
         self.assertEqual(self.count_calls("create-key"), 0)
-        policy = {"Version": "2012-10-17", "Statement": [{
-            "Sid": "Two  spaces", "Effect": "Allow", "Principal": {"AWS": "arn:aws:iam::111122223333:root"},
-            "Action": "kms:*", "Resource": "*"}]}
-        self.estate.write("policy.json", json.dumps(policy))
+        self.estate.write("policy.json", json.dumps(POLICY))
         self.migrate("--key-policy", "policy.json")
         applied = self.kms("get-key-policy", "--key-id", self.only_key(), "--policy-name", "default").answer["Policy"]
-        self.assertEqual(json.loads(applied), policy)
+        self.assertEqual(json.loads(applied), POLICY)
+
+    def test_someone_elses_import_of_a_private_key_is_disclosed(self):
+        self.estate.ask("key", "generate-asymmetric-pair", "ec", "--curve", "secp256r1", "--public-label", "public",
+                        "--private-label", "signer", "--private-attributes", "sign=true", "--cluster-id", SOURCE,
+                        as_user=login("user0"))
+        self.make_plan("--to", "kms", "--filter", "attr.label=signer")
+        self.assertNotIn("didn't create", self.migrate().stdout)
+        theirs = self.only_key()
+        self.forget_progress()
+        self.estate.write("policy.json", json.dumps(POLICY))
+        self.assertIn(f"--adopt {theirs}", self.migrate("--key-policy", "policy.json", status=1).stderr)
+        for _ in "unfinished", "finished":
+            self.assertRegex(self.migrate().stdout, f"didn't create their KMS keys.*\n +key:0x\\w+ is in {theirs}")
+            row, = self.rows().values()
+            self.assertIn("didn't create the KMS key", row["detail"])
+        self.migrate("--repair", f"key:{row['old-reference']}", "--allow-duplicates")
+        self.assertNotEqual(self.rows()[row["old-reference"]]["new-reference"], theirs)
 
     def test_the_gate_blocks_a_bug_that_would_break_a_rule(self):
         self.migrate()
