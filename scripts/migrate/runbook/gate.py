@@ -60,6 +60,7 @@ class Precondition:
     statement: str  # A sentence that says what must be true.
     holds: Callable[[], bool]  # Reads the current state from AWS or the HSMs.
     save_intent: Callable[[], None] = lambda: None  # Saves what the next run needs if the response is lost.
+    save_success: Callable[[], None] = lambda: None  # Runs after the response, before a signal can end the run.
     earlier: Precondition | None = None  # Another precondition, which is checked first.
 
     def along_with(self, other: Precondition) -> Precondition:
@@ -111,6 +112,7 @@ class Gate:
         self._is_changing = True
         try:
             response = send()
+            only_if.save_success()
             resources = resources_in(response)
             for resource in resources:
                 self._ledger.claim(resource)

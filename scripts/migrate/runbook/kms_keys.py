@@ -65,6 +65,7 @@ class KmsKeys:
                  report: Report) -> None:
         self.saved = SavedKeys(progress, "kms")
         self.by_reference: dict[str, KmsKey] = {}  # The KMS key to use for each source key, in its state when found.
+        self.deleted: dict[str, str] = {}  # By reference, our KMS keys that are deleted or scheduled for deletion.
         self._original_of: dict[str, str] = {}  # The source key's reference for each recognized KMS key ARN.
         self._plan = plan
         self._aws = aws
@@ -128,6 +129,8 @@ class KmsKeys:
             elif not has_code(failure, "NotFoundException"):
                 raise Fatal(f"Can't read the KMS key {printable(arn)}, which an earlier run may have created. "
                             f"{failure} To avoid duplicates, no KMS keys were created.") from None
+            elif saved_reference and not self._progress.is_rewound:
+                self.deleted[saved_reference] = arn
             return
         if reference:
             self._original_of[kms_key.arn] = reference
@@ -156,9 +159,13 @@ class KmsKeys:
 
     def _use_if_suitable(self, reference: str, kms_key: KmsKey) -> None:
         planned = self._plan.keys.get(reference)
-        if not planned or planned.method != "kms" or kms_key.is_pending_deletion:
+        if not planned or planned.method != "kms":
             return
-        if (kms_key.spec, kms_key.usage) == (planned.kms_spec, planned.kms_usage):
+        is_suitable = (kms_key.spec, kms_key.usage) == (planned.kms_spec, planned.kms_usage)
+        if kms_key.is_pending_deletion:
+            if is_suitable and self._ledger.owns(kms_key.arn):
+                self.deleted[reference] = kms_key.arn
+        elif is_suitable:
             earlier = self.by_reference.setdefault(reference, kms_key)
             if self._ledger.owns(kms_key.arn) and not self._ledger.owns(earlier.arn):
                 self.by_reference[reference] = kms_key

@@ -19,11 +19,13 @@ On the source, for each import:
 
 The runbook never deletes or disables a KMS key. It imports only into KMS keys that this directory created or that
 --adopt names. It doesn't change when material expires, and restores deleted material only if --repair names the key.
+It also needs --repair to replace a KMS key that someone has deleted or scheduled for deletion.
 """
 
 from __future__ import annotations
 
 import base64
+import contextlib
 import dataclasses
 import re
 import textwrap
@@ -31,7 +33,7 @@ from typing import Collection, Sequence
 
 from .copying import CopyingRoute
 from .der import public_key_der
-from .errors import Failure, NotSent
+from .errors import Failure, Interrupted, NotSent
 from .gate import Precondition
 from .keys import Key
 from .kms_keys import KmsKey, KmsKeys, has_code, is_throttled, read_kms_key
@@ -177,10 +179,14 @@ class Route(CopyingRoute):
                 raise Failure(f"The description or tags of KMS key {kms_key.arn} name this key, but this directory "
                               "didn't create that KMS key. If it is yours, check its key policy, and pass --adopt "
                               f"{kms_key.arn}. To create a separate KMS key instead, pass --allow-duplicates.")
+        deleted, item = self._kms_keys.deleted.get(key.reference), key_item(key.reference)
+        if deleted and not kms_key and not self.ledger.repairs & {"all", item}:
+            raise Failure(f"An earlier run created the KMS key {deleted} for this key, but that KMS key is scheduled "
+                          "for deletion or no longer exists. Someone may have revoked it on purpose. To import the key "
+                          f"into a new KMS key, pass --repair {item}.")
         kms_key = kms_key or self._create_kms_key(key)
         row.new_reference = kms_key.arn
-        if kms_key.state == "PendingImport" and kms_key.arn in self._imported and (
-                key_item(key.reference) not in self.options.repairs):
+        if kms_key.state == "PendingImport" and kms_key.arn in self._imported and item not in self.options.repairs:
             self._fail_unusable_import(row, kms_key.state)  # Someone has deleted the material.
             return
         if self.ledger.owns(kms_key.arn):
@@ -199,12 +205,20 @@ class Route(CopyingRoute):
         if kms_key.state == "PendingImport":
             try:
                 self._import_material(key, kms_key)
-            except Failure:
+            except (Failure, Interrupted):
+                with contextlib.suppress(Failure):  # The import may have succeeded although its response was lost.
+                    if self._kms_keys.describe(kms_key.arn).state == "Enabled":
+                        self._record_import(kms_key)
                 self.report.note("These KMS keys may have no key material. Run the same command again, or schedule "
                                  "their deletion.", f"{kms_key.arn}, for key {key}")
                 raise
-        self.progress.append(IMPORTED, kms_key.arn)
+        self._record_import(kms_key)
         return dataclasses.replace(kms_key, state="Enabled")
+
+    def _record_import(self, kms_key: KmsKey) -> None:
+        if kms_key.arn not in self._imported:
+            self._imported.add(kms_key.arn)
+            self.progress.append(IMPORTED, kms_key.arn)
 
     def _create_kms_key(self, key: Key) -> KmsKey:
         check_wrappable(self.source, key)
@@ -222,8 +236,12 @@ class Route(CopyingRoute):
             current = self._kms_keys.describe(kms_key.arn)
             return (current.state, current.valid_to) == (kms_key.state, kms_key.valid_to)
 
+        def save_success() -> None:
+            if words[1] == "import-key-material":
+                self._record_import(kms_key)
+
         only_if = Precondition(key_item(key.reference), f"KMS key {kms_key.arn} is in the {kms_key.state} state, and "
-                               "its expiration time is unchanged.", holds)
+                               "its expiration time is unchanged.", holds, save_success=save_success)
         return self.waiter.retry(lambda: self.aws.change(self._region, *words, only_if=only_if), is_temporary)
 
     def _import_material(self, key: Key, kms_key: KmsKey) -> None:
@@ -265,7 +283,7 @@ class Route(CopyingRoute):
             if not self.options.dry_run and self._read_public_key(kms_key) != public_key_der(key):
                 raise Failure(f"The public key of KMS key {kms_key.arn} doesn't match the source key. Find out whether "
                               "any application or encrypted data depends on that KMS key. If nothing does, schedule "
-                              "the KMS key for deletion. The next run will then create a new KMS key.")
+                              "the KMS key for deletion, and run the same command again.")
             return PUBLIC_KEY
         # KMS has no check value for a secret key. It rejects a second import of different material, so import it again.
         self._import_material(key, kms_key)

@@ -96,6 +96,16 @@ class KmsKeyTest(SmallEstate):
         self.migrate("--repair", f"key:{row['old-reference']}", "--allow-duplicates")
         self.assertNotEqual(self.rows()[row["old-reference"]]["new-reference"], theirs)
 
+    def test_an_interrupted_import_stays_revoked(self):
+        for revocation in "delete-imported-key-material", "schedule-key-deletion":
+            with self.subTest(revocation=revocation):
+                self.setUp()
+                self.migrate(status=130, env={"HOOK_PATTERN": "import-key-material", "AFTER": 'kill "$RUNBOOK"'})
+                self.kms(revocation, "--key-id", self.only_key())
+                output = self.migrate(status=1)
+                self.assertEqual(self.count_calls("create-key") + self.count_calls("import"), 0)
+                self.verify(self.follow_advice(output))
+
     def test_the_gate_blocks_a_bug_that_would_break_a_rule(self):
         self.migrate()
         reference = self.plan["keys"][0]["key-reference"]
