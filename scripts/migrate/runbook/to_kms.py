@@ -42,7 +42,7 @@ from .preflight import check_read_permission
 from .report import Level
 from .results import EARLIER_RUN, EARLIER_SECOND_IMPORT, MIGRATED, PENDING, PUBLIC_KEY, SECOND_IMPORT, Row
 from .route import Setup
-from .state import SavedKeys
+from .state import SavedKeys, digest
 from .temporary import TemporaryKey
 from .values import Json
 from .wrapping import OAEP, check_wrappable, describe_transport_key
@@ -72,7 +72,7 @@ class Route(CopyingRoute):
         super().__init__(setup)
         self._region = self.plan.destination.region
         self._kms_keys = KmsKeys(self.plan, self.aws, self.progress, self.ledger, self.waiter, self.report)
-        self._policy_options: list[str] = []
+        self._policy = ""  # The JSON text of --key-policy.
         self._imported = {*self.progress.lines(IMPORTED),  # Earlier releases recorded only verified imports.
                           *(saved.new_reference for saved in self.saved_keys().by_reference.values() if saved.proof)}
 
@@ -108,7 +108,7 @@ class Route(CopyingRoute):
                 policy = Json.load(self.options.key_policy)
                 if not policy["Statement"].is_set:
                     raise Failure("The policy has no 'Statement' element.")
-                self._policy_options = ["--policy", re.sub(r"\n *", "", policy.dump())]
+                self._policy = re.sub(r"\n *", "", policy.dump())
         except Failure as failure:
             self.report.finding(Level.STOP, f"Can't use the key policy that you passed to --key-policy. {failure}")
 
@@ -163,6 +163,10 @@ class Route(CopyingRoute):
                              "someone else may control them. Check each key policy before you use the key. To import "
                              "a key into a separate KMS key, name it with --repair, and pass --allow-duplicates.",
                              f"key:{row.reference} is in {row.new_reference}")
+        if (self._may_have_other_policy(self.plan.keys[row.reference].private_key or row.reference)
+                and not self.options.dry_run):
+            self.report.note("The runbook didn't apply --key-policy to these KMS keys, because they already existed. "
+                             "To change a key policy, use 'aws kms put-key-policy'.", row.new_reference)
         self.results.succeed(row, detail)
 
     def _fail_unusable_import(self, row: Row, state: str) -> None:
@@ -179,6 +183,10 @@ class Route(CopyingRoute):
                 raise Failure(f"The description or tags of KMS key {kms_key.arn} name this key, but this directory "
                               "didn't create that KMS key. If it is yours, check its key policy, and pass --adopt "
                               f"{kms_key.arn}. To create a separate KMS key instead, pass --allow-duplicates.")
+        if kms_key and self._may_have_other_policy(key.reference) and kms_key.arn not in self.options.adopted:
+            raise Failure(f"An earlier run created the KMS key {kms_key.arn} without the key policy that you passed to "
+                          "--key-policy, and the runbook doesn't change key policies. Set the policy with 'aws kms "
+                          f"put-key-policy', and then pass --adopt {kms_key.arn}.")
         deleted, item = self._kms_keys.deleted.get(key.reference), key_item(key.reference)
         if deleted and not kms_key and not self.ledger.repairs & {"all", item}:
             raise Failure(f"An earlier run created the KMS key {deleted} for this key, but that KMS key is scheduled "
@@ -220,11 +228,20 @@ class Route(CopyingRoute):
             self._imported.add(kms_key.arn)
             self.progress.append(IMPORTED, kms_key.arn)
 
+    def _policy_record(self, reference: str) -> str:
+        """Names the record of the key policy that was last sent with create-key."""
+        return f"kms-policy-{reference}-{self.plan.keys[reference].kms_spec}"
+
+    def _may_have_other_policy(self, reference: str) -> bool:
+        return bool(self._policy) and self.progress.read(self._policy_record(reference)) != digest(self._policy)
+
     def _create_kms_key(self, key: Key) -> KmsKey:
         check_wrappable(self.source, key)
         planned = self.plan.keys[key.reference]
         words = ["kms", "create-key", "--origin", "EXTERNAL", "--key-spec", planned.kms_spec, "--key-usage",
-                 planned.kms_usage, *self._kms_keys.identifying_options(key), *self._policy_options]
+                 planned.kms_usage, *self._kms_keys.identifying_options(key),
+                 *(["--policy", self._policy] if self._policy else [])]
+        self.progress.save(self._policy_record(key.reference), digest(self._policy))
         only_if = self.source.account(key.owner).key_is_unchanged(key, key_item(key.reference))
         # A throttled request creates no key. After any other error, the next run looks for the key first.
         response = self.waiter.retry(lambda: self.aws.change(self._region, *words, only_if=only_if), is_throttled)

@@ -106,6 +106,19 @@ class KmsKeyTest(SmallEstate):
                 self.assertEqual(self.count_calls("create-key") + self.count_calls("import"), 0)
                 self.verify(self.follow_advice(output))
 
+    def test_material_is_not_imported_under_the_policy_of_an_earlier_run(self):
+        self.migrate(status=137, env={"KILL_PATTERN": "create-key", "KILL_AFTER": "1"})
+        arn, options = self.only_key(), ("--key-policy", "policy.json")
+        self.estate.write("policy.json", json.dumps(POLICY))
+        self.assertIn(f"--adopt {arn}", self.migrate(*options, status=1).stderr)
+        self.assertEqual(self.describe(arn)["KeyState"], "PendingImport")
+        self.kms("put-key-policy", "--key-id", arn, "--policy-name", "default", "--policy", json.dumps(POLICY))
+        self.assertIn("didn't apply --key-policy", self.migrate(*options, "--adopt", arn).stdout)
+        self.setUp()
+        self.estate.write("policy.json", json.dumps(POLICY))
+        self.migrate(*options, status=137, env={"KILL_PATTERN": "create-key", "KILL_AFTER": "1"})
+        self.assertNotIn("didn't apply", self.migrate(*options).stdout)
+
     def test_the_gate_blocks_a_bug_that_would_break_a_rule(self):
         self.migrate()
         reference = self.plan["keys"][0]["key-reference"]
