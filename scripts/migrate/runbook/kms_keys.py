@@ -18,7 +18,7 @@ from .ledger import Ledger
 from .plan import Plan
 from .report import Report
 from .state import Progress, SavedKeys
-from .text import printable
+from .text import listing, printable
 from .values import Json
 from .waiting import Waiter
 
@@ -67,6 +67,7 @@ class KmsKeys:
         self.by_reference: dict[str, KmsKey] = {}  # The KMS key to use for each source key, in its state when found.
         self.deleted: dict[str, str] = {}  # By reference, our KMS keys that are deleted or scheduled for deletion.
         self._original_of: dict[str, str] = {}  # The source key's reference for each recognized KMS key ARN.
+        self._token_holders: dict[str, list[KmsKey]] = {}  # By reference, the KMS keys that have its request's token.
         self._plan = plan
         self._aws = aws
         self._progress = progress
@@ -112,6 +113,19 @@ class KmsKeys:
         for arn in dict.fromkeys([*listed, *self.saved.original_of, *self._progress.lines(LAST_KEY)]):
             if arn.startswith("arn:") and arn not in unrelated:
                 self._examine(arn)
+        for reference, holders in self._token_holders.items():
+            self._claim_by_token(reference, holders)
+
+    def _claim_by_token(self, reference: str, holders: list[KmsKey]) -> None:
+        """Tags can be copied, so a token proves ownership only if a single KMS key has it."""
+        if any(self._ledger.owns(holder.arn) for holder in holders):
+            return
+        if len(holders) > 1:
+            raise Fatal(f"Several KMS keys have the tag that an earlier run chose for key {reference}: "
+                        f"{listing(holder.arn for holder in holders)}. Look up their CreateKey events in CloudTrail, "
+                        "and pass --adopt with the ARN of the KMS key that the runbook created.")
+        self._ledger.claim(holders[0].arn)
+        self._use_if_suitable(reference, holders[0])
 
     def _read(self, *words: str) -> Json:
         return self._waiter.retry(lambda: self._aws.read(self._plan.destination.region, *words), is_throttled)
@@ -141,7 +155,8 @@ class KmsKeys:
             self._progress.append(UNRELATED_KEYS, arn)  # Later runs can then skip this key.
 
     def _identify(self, kms_key: KmsKey) -> tuple[str, bool]:
-        """Returns the reference that the description or the tags name, if any, and whether we own the KMS key."""
+        """Returns the reference that the description or the tags name, if any, and whether the marker proves that
+        we own the KMS key. A key that has our token is only set aside for _claim_by_token."""
         match = DESCRIPTION.match(kms_key.description)
         # Unlike the tags, an unedited description distinguishes a real cluster from its twins.
         if not kms_key.has_imported_material or match and (match["cluster"], match["identity"]) != (
@@ -155,7 +170,9 @@ class KmsKeys:
             return reference, False
         if TAG not in tags:
             return reference, match is not None and self._progress.has_earlier_release
-        return reference, tags[TAG] == self._progress.read(f"kms-request-{reference}")
+        if tags[TAG] == self._progress.read(f"kms-request-{reference}"):
+            self._token_holders.setdefault(reference, []).append(kms_key)
+        return reference, False
 
     def _use_if_suitable(self, reference: str, kms_key: KmsKey) -> None:
         planned = self._plan.keys.get(reference)

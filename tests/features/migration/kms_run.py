@@ -119,6 +119,16 @@ class KmsKeyTest(SmallEstate):
         self.migrate(*options, status=137, env={"KILL_PATTERN": "create-key", "KILL_AFTER": "1"})
         self.assertNotIn("didn't apply", self.migrate(*options).stdout)
 
+    def test_a_copied_token_proves_nothing(self):
+        self.migrate(status=137, env={"KILL_PATTERN": "create-key", "KILL_AFTER": "1"})
+        ours = self.only_key()
+        tags = json.dumps(self.kms("list-resource-tags", "--key-id", ours).answer["Tags"])
+        theirs = self.kms("create-key", "--origin", "EXTERNAL", "--tags", tags).answer["KeyMetadata"]["Arn"]
+        self.assertIn("Several KMS keys have the tag", self.migrate(status=1).stderr)
+        self.assertEqual(self.count_calls("import"), 0)
+        self.migrate("--adopt", ours)
+        self.assertEqual([self.describe(arn)["KeyState"] for arn in (ours, theirs)], ["Enabled", "PendingImport"])
+
     def test_the_gate_blocks_a_bug_that_would_break_a_rule(self):
         self.migrate()
         reference = self.plan["keys"][0]["key-reference"]
