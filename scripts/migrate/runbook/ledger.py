@@ -99,6 +99,10 @@ class Ledger:
         fingerprints = {record.fingerprint, self._fingerprint(item)}
         return record if len(fingerprints - {UNKNOWN}) < 2 else None
 
+    def was_finished(self, item: str) -> bool:
+        """Returns true if the item has a record, even if the operator wants it repaired."""
+        return (self._place(item), item) in self._finished
+
     def finish(self, item: str, new_reference: str = UNKNOWN, proof: str = UNKNOWN) -> None:
         if not self.finished(item):
             record = self._finished[self._place(item), item] = Finished(self._fingerprint(item), new_reference, proof)

@@ -9,6 +9,7 @@ from .accounts import Account
 from .cluster import Cluster
 from .errors import Failure
 from .gate import Precondition
+from .keys import Key
 from .ledger import Ledger, key_item
 from .plan import PlannedUser
 from .recognition import keep_copy_of_deleted_key
@@ -107,6 +108,15 @@ class Replication:
                 self.results.fail_finished(row, "The migrated key no longer exists on the clone.")
         self.results.each(rows, verify)
 
+    def _judge_deleted_key(self, row: Row, copy: Key | None) -> None:
+        """A backup also restores keys that were revoked after it, so only a finished key may outlive its original."""
+        drift, planned = self.source_check.drift.get(row.reference), self.source_check.plan.keys[row.reference].key
+        if self.ledger.was_finished(key_item(row.reference)):
+            keep_copy_of_deleted_key(row, copy, self.source_check, self.results)
+        elif drift and drift.is_deleted and copy and copy.label == planned.label:
+            raise Failure(f"{drift.message} The clone still has a key with this reference and label, which no run has "
+                          "verified. If the key was revoked, delete it from the clone too.")
+
     def _migrate_as_owner(self, rows: Sequence[Row], on_source: Account, on_clone: Account) -> None:
         def replicate(row: Row) -> None:
             key = self.source_check.require_as_planned(row.reference)
@@ -122,8 +132,7 @@ class Replication:
 
         self.source_check.check_keys_of(on_source)
         on_clone.refresh_keys()
-        self.results.each(rows, lambda row: keep_copy_of_deleted_key(row, on_clone.keys.get(row.reference),
-                                                                     self.source_check, self.results))
+        self.results.each(rows, lambda row: self._judge_deleted_key(row, on_clone.keys.get(row.reference)))
         self.results.each(rows, replicate, percent=100)
         if not self.dry_run:
             await_synchronization(on_clone, self.waiter, ignore=self.temporary.is_own)

@@ -502,6 +502,24 @@ static void judge_waived_key(struct verification *verification, const struct pla
 	verify_add_row(verification, &verification->keys, row);
 }
 
+/*
+ * Fails a clone's key if its original was deleted before migrate.sh could verify the copy. The
+ * backup may have restored a key that was revoked.
+ */
+static void check_deleted_original(
+    struct verification *verification, const struct planned_key *key, struct row *row)
+{
+	const struct runbook_result *result = key->runbook_result;
+
+	if (!row->is_deleted || !key->copy || !is_clone(&verification->plan) || !result ||
+	    has_compared(result) || strcmp(result->result, "left") == 0)
+		return;
+	row->result = RESULT_DIFFERS;
+	verify_add_detail(verification, row,
+	    "The clone still has the key, but migrate.sh didn't verify it. If the key was revoked, "
+	    "delete it from the clone too. In either case, create a new plan.");
+}
+
 static void judge_required_key(struct verification *verification, const struct planned_key *key,
     struct row *row, struct tally *tally)
 {
@@ -514,6 +532,7 @@ static void judge_required_key(struct verification *verification, const struct p
 	else
 		judge_absent(verification, key, row);
 	compare_source(verification, key, row);
+	check_deleted_original(verification, key, row);
 	if (row->n_differences > 0 && row->result != RESULT_MISSING)
 		row->result = RESULT_DIFFERS;
 	if (row->result == RESULT_SAME)

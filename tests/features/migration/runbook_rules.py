@@ -107,6 +107,19 @@ class CloneTest(Case):
         self.delete_officer(self.new_cluster())
         self.verify(self.migrate())
 
+    def test_a_key_that_is_deleted_from_the_source_counts_only_if_it_was_finished(self):
+        delete = (f"CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=user0:{PASSWORD} cloudhsm-cli key delete --filter "
+                  f"attr.label=data --cluster-id {SOURCE}")
+        for hook in {"HOOK_PATTERN": "create-cluster", "BEFORE": delete}, {}:
+            output = self.migrate(status=1, env=hook)
+            self.assertIn("delete it from the clone too", output.stderr)
+            self.verify(output, status=1)
+        self.setUp()
+        self.migrate()
+        self.estate.shell(delete)
+        self.verify(self.migrate("--repair", "all"))
+        self.assertEqual([row["proof"] for row in self.rows().values()], ["an earlier run"])
+
     def test_a_wrong_ca_certificate_stops_the_run_before_anything_is_billed(self):
         self.estate.shell("openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=ca -keyout ca.key -out ca.crt "
                           "-addext keyUsage=digitalSignature 2>&1")

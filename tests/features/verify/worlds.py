@@ -198,6 +198,10 @@ class World:
         # After you repair a key that the plan couldn't decide on, both the run and verify ask for a new plan.
         if label in self.undecided:
             self.excuses.add(STALE)
+        # They also do if the original of a clone's key is deleted before any run has verified that key.
+        if (side, command) == ("source", "delete") and "clone" in self.route and not any(
+                verdict.step == "run" for verdict in self.verdicts):
+            self.excuses.add(STALE)
         only = f" attr.class={half}-key" if KEYS[label][1] in (EC, RSA) else ""
         return self.cli(side, KEYS[label][0], f"key {command} --filter attr.label={label}{only}")
 
