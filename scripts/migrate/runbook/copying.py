@@ -79,6 +79,12 @@ class CopyingRoute(BaseRoute):
     def saved_keys(self) -> SavedKeys:
         return SavedKeys(self.progress, self.destination_id())
 
+    def leftovers(self) -> list[str]:
+        return [f"temporary key {key.reference} of user {key.owner} on the {cluster.side}"
+                + (", which is marked as trusted" if key.has("trusted") else "")
+                for cluster in self.clusters() for account in cluster.accounts() for key in account.keys.values()
+                if self.temporary.is_own(key)]
+
     # The preflight
 
     def preflight(self) -> None:

@@ -56,7 +56,11 @@ def main(launcher: str, arguments: Sequence[str]) -> int:
     try:
         with contextlib.ExitStack() as resources, gate.handling_signals():
             route = prepare(Path(launcher), arguments, options, report, gate, resources)
-            run_preflight(route)
+            try:
+                run_preflight(route)
+            except (Exception, Interrupted):
+                report_leftovers(route)
+                raise
             status = EXIT_COMPLETE if options.preflight else run_migration(route)
     except (Exception, Interrupted) as error:
         ending = report_error(error, report)
@@ -183,6 +187,15 @@ def run_preflight(route: BaseRoute) -> None:
     else:
         route.finish_preflight()
         route.client.close_sessions()
+
+
+def report_leftovers(route: BaseRoute) -> None:
+    """The gate stays closed after a failed preflight, so the run can't clean up after an earlier one."""
+    leftovers = route.leftovers()
+    if leftovers:
+        route.report.warn("\n    ".join([
+            "An earlier run left these resources behind. The runbook deletes them as soon as a migration passes the "
+            "preflight checks. If you abandon the migration, delete them yourself.", *leftovers]))
 
 
 def describe_start(route: BaseRoute) -> str:

@@ -132,6 +132,10 @@ class BaseRoute(abc.ABC):
         """Returns sentences that say whether AWS is still working, for a run that ended early."""
         return describe_aws_activity(self.clusters(), self.waiter.unfinished_wait)
 
+    def leftovers(self) -> list[str]:
+        """Names the temporary resources of earlier runs that the preflight has seen."""
+        return []
+
     def clean_up(self, has_finished: bool) -> None:
         """Runs before the summary, however the migration ended. has_finished is true if migrate returned."""
 

@@ -93,6 +93,10 @@ class Route(ClusterRoute):
     def aws_commands(self) -> list[str]:
         return CREATION_COMMANDS + BACKUP_COMMANDS if self.creates_cluster else []
 
+    def leftovers(self) -> list[str]:
+        hsm_id = self.backups.find_extra_hsm()
+        return super().leftovers() + ([f"temporary HSM {hsm_id} in the source (billed hourly)"] if hsm_id else [])
+
     # The preflight
 
     def check_source_cluster(self) -> None:

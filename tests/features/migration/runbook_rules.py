@@ -120,6 +120,12 @@ class CloneTest(Case):
         self.verify(self.migrate("--repair", "all"))
         self.assertEqual([row["proof"] for row in self.rows().values()], ["an earlier run"])
 
+    def test_a_failed_preflight_names_the_temporary_hsm(self):
+        self.kill_at("create-hsm")
+        extra, = {hsm["HsmId"] for hsm in self.hsms()} - {lists.hsm(number)["HsmId"] for number in range(2)}
+        self.estate.ask(*NEW_KEY, "late", as_user=login("user0"))
+        self.assertIn(f"temporary HSM {extra} in the source", self.migrate(status=1).stderr)
+
     def test_a_wrong_ca_certificate_stops_the_run_before_anything_is_billed(self):
         self.estate.shell("openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=ca -keyout ca.key -out ca.crt "
                           "-addext keyUsage=digitalSignature 2>&1")
@@ -206,6 +212,13 @@ class ErrorTest(Case):
             printf '%s\\n' 'Traceback (most recent call last):' '  from errors import x' 'KeyError: cause' >&2
             exit 1""")
         self.assertIn("aws reported: KeyError: cause.", self.migrate(status=1).stderr)
+
+    def test_a_failed_preflight_names_the_temporary_keys(self):
+        self.make_plan("--to", "kms")
+        self.kill_at("key import pem")
+        extra, = self.keys(SOURCE).keys() - self.before.keys()
+        self.estate.ask(*NEW_KEY, "late", as_user=login("user0"))
+        self.assertIn(f"temporary key {extra} of user user0 on the source", self.migrate(status=1).stderr)
 
     def test_an_endless_credentials_file_is_rejected(self):
         self.assertIn("larger than 1 MiB", self.migrate("--destination-credentials", "/dev/zero", status=1).stderr)
