@@ -118,7 +118,9 @@ class Backups:
             match = re.fullmatch(r"([0-9.]+)\.([0-9]+)", hsm.address)
             if match and zone in (hsm.zone, "any"):
                 # A subnet has at least 16 addresses, so it contains the block of 16 around an HSM's address.
-                addresses = [f"{match[1]}.{int(match[2]) // 16 * 16 + offset}" for offset in range(14, 7, -1)]
+                # AWS reserves the first four and the last. A random order keeps directories from choosing alike.
+                addresses = [f"{match[1]}.{int(match[2]) // 16 * 16 + offset}" for offset in range(4, 15)]
+                addresses.sort(key=lambda address: digest(self._progress.token, address))
                 return hsm.zone, [address for address in addresses if all(address != each.address for each in hsms)]
         raise Fatal(f"Can't add a temporary HSM in the planned Availability Zone, {zone}. The source cluster "
                     "has no HSM in that zone. The runbook needs an existing HSM's IP address to determine the subnet's "

@@ -2,6 +2,7 @@
 """Tests the runbook's advice and options after someone else has changed the account. See also interference.py."""
 
 import random
+import re
 import shutil
 
 import lab
@@ -125,6 +126,11 @@ class CloneTest(Case):
         extra, = {hsm["HsmId"] for hsm in self.hsms()} - {lists.hsm(number)["HsmId"] for number in range(2)}
         self.estate.ask(*NEW_KEY, "late", as_user=login("user0"))
         self.assertIn(f"temporary HSM {extra} in the source", self.migrate(status=1).stderr)
+
+    def test_directories_choose_different_addresses(self):
+        addresses = (re.search(r"--ip-address (\S+)", self.migrate("--dry-run").stdout)[1] for _ in range(12))
+        first = next(addresses)  # A dry run saves no token, so each one acts like a new directory.
+        self.assertTrue(any(address != first for address in addresses))
 
     def test_a_wrong_ca_certificate_stops_the_run_before_anything_is_billed(self):
         self.estate.shell("openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=ca -keyout ca.key -out ca.crt "
