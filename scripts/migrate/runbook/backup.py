@@ -342,6 +342,21 @@ class Backups:
         return self._await_backup(f"Waiting for the backup to become ready in {self._region}", 120, "NEW-COPY",
                                   lambda: [copy for copy in self._list_copies(original) if copy not in failed])
 
+    def report_copies(self) -> None:
+        """Lists every tagged copy, including those of failed and expired attempts."""
+        if self._region == self._source.region or self._options.dry_run:
+            return
+        try:
+            backups = usable(self._list(self._region))
+        except Failure as failure:
+            self._report.note(f"{failure} That Region may have copies of the source's backups.")
+            return
+        for backup in backups:
+            if backup.source_backup and (TAG, self._progress.marker) in backup.tags:
+                self._report.note(f"These backups were copied to {self._region} for this migration, and contain the "
+                                  "source's users and keys. The runbook never deletes a backup. After the migration, "
+                                  "delete the copies that you don't need.", backup.id)
+
     def finish(self) -> None:
         """Forgets the backup after the cluster is created, so that re-creating the cluster triggers a new backup."""
         self._progress.forget(OLD_BACKUPS)

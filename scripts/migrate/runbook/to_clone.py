@@ -197,6 +197,8 @@ class Route(ClusterRoute):
     def clean_up(self, has_finished: bool) -> None:
         self.backups.report_extra_hsm()
         super().clean_up(has_finished)
+        if self.plans_new_cluster:
+            self.backups.report_copies()
 
     # The final check
 

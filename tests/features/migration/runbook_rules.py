@@ -67,8 +67,12 @@ class CloneTest(Case):
         self.estate.lab_command("clock", "advance", "--by", "5h")
         self.estate.ask("user", "change-password", "--username", "officer", "--role", "admin", "--password",
                         "R0tated-pass", as_user=login("admin"))
-        self.migrate(credentials=self.credentials.replace(f"officer:{PASSWORD}", "officer:R0tated-pass"))
+        output = self.migrate(credentials=self.credentials.replace(f"officer:{PASSWORD}", "officer:R0tated-pass"))
         self.assertEqual(self.count_calls("delete-hsm"), 1)
+        copies = [backup["BackupId"] for backup in self.aws("cloudhsmv2", "describe-backups",
+                                                            region="us-west-2")["Backups"] if "SourceBackup" in backup]
+        self.assertEqual(len(copies), 2)
+        self.assertCountEqual(re.findall(r"(?m)^ +(backup-\w+)$", output.stdout), copies)
 
     def test_an_old_address_does_not_identify_an_hsm(self):
         self.kill_at("create-hsm")
