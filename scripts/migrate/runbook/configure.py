@@ -100,7 +100,15 @@ class ClientSetup:
 
     # Changes to this host
 
+    def _save_configuration(self) -> None:
+        """Keeps the file as it was before the first change for this destination."""
+        copy = self._runbook_directory / "state" / f"client-{self._options.mode}-before-{self._destination.id}.cfg"
+        if not self._options.dry_run and self._config.exists() and not copy.exists():
+            write_durably(copy, read_possibly_truncated(self._config))
+            self._report.announce(f"The runbook saved the previous contents of {self._config} in {copy}.")
+
     def _configure(self, *arguments: str) -> None:
+        self._save_configuration()
         command = [self._configure_cli or "configure-cli", *arguments]
 
         def run() -> None:

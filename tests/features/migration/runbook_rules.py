@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Tests the runbook's advice and options after someone else has changed the account. See also interference.py."""
 
+import pathlib
 import random
 import re
 import shutil
@@ -135,6 +136,14 @@ class CloneTest(Case):
         addresses = (re.search(r"--ip-address (\S+)", self.migrate("--dry-run").stdout)[1] for _ in range(12))
         first = next(addresses)  # A dry run saves no token, so each one acts like a new directory.
         self.assertTrue(any(address != first for address in addresses))
+
+    def test_the_client_configuration_is_saved_before_it_is_changed(self):
+        config = pathlib.Path(self.estate.config_path())
+        original = config.read_text()
+        output = self.migrate().stdout
+        copy, = self.book.glob("state/client-*.cfg")
+        self.assertIn(str(copy), output)
+        self.assertEqual((copy.read_text(), config.read_text() != original), (original, True))
 
     def test_a_wrong_ca_certificate_stops_the_run_before_anything_is_billed(self):
         self.estate.shell("openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=ca -keyout ca.key -out ca.crt "

@@ -121,6 +121,11 @@ static void note_method(struct planner *planner)
 	if (plan->kind == DESTINATION_NEW_CLUSTER)
 		note_why_not_clone(planner);
 	note_test_signatures(planner);
+	if (plan->kind != DESTINATION_KMS && plan->kind != DESTINATION_IN_PLACE)
+		plan_note(planner, NOTE_METHOD,
+		    "If the destination isn't in the client host's cloudhsm-cli.cfg, migrate.sh "
+		    "saves a copy of that file and adds the destination. All cloudhsm-cli commands "
+		    "on that host then need --cluster-id.");
 	if (plan_carries_all_keys(plan) && plan->n_keys < plan->total_keys)
 		plan_note(planner, NOTE_METHOD,
 		    "This migration method always includes every key, so it also migrates the %zu "
