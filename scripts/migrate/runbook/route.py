@@ -272,6 +272,11 @@ class BaseRoute(abc.ABC):
     def final_check(self) -> None:
         """Checks everything again, because keys can change during a run and an HSM can miss a change."""
         self.client.close_sessions()
+        # If collect were the first to try a password that has just been changed, this run would try it again.
+        for cluster in self.clusters():
+            for account in cluster.accounts():
+                account.repeat_login()
+        self.client.close_sessions()
         self.inventory = FinalInventory(self.directory / f"lists-{self.options.mode}", self.directory / "collect",
                                         self.host, self.signer, self.report, self.source_check.can_skip_user)
         self.report.say(f"Saving the final inventory of users and keys in {self.inventory.directory}.")

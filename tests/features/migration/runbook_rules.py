@@ -208,6 +208,15 @@ class FinalCheckTest(Case):
         self.assertIn("missing some of the source's mutual TLS trust anchors", output.stdout)
         self.verify(output, status=1)
 
+    def test_a_password_that_is_changed_before_the_final_check_is_tried_once(self):
+        self.make_plan("--to", "kms")
+        change = f"{AS_ADMIN} user change-password --username officer --role admin --password R0tated-pass"
+        self.migrate(status=1, env={"HOOK_PATTERN": "import-key-material", "BEFORE": change})
+        later_calls = "\n".join(self.calls).rpartition("import-key-material")[2]
+        self.assertEqual(len(re.findall("--username officer|# as officer", later_calls)), 1)
+        self.migrate(status=1)
+        self.assertEqual(self.count_calls("--username officer") + self.count_calls("# as officer"), 0)
+
     def test_each_unverified_key_is_named(self):
         self.estate.ask("key", "generate-symmetric", "generic-secret", "--key-length-bytes", "32", "--label", "mac",
                         as_user=login("user0"))
