@@ -220,6 +220,10 @@ class Backups:
             name = self.find_extra_hsm() or (self._progress.read(EXTRA_HSM) or "").partition(" ")[0]
             self._report.note(f"The source may still have the temporary HSM ({name}) that the runbook added. AWS "
                               "charges for that HSM until it is deleted. To delete the HSM, run the runbook again.")
+            if not self._has_enough_hsms(without=""):
+                self._report.fail(f"The source has only {plural(self._source.description.active_hsms, 'active HSM')}, "
+                                  f"but needs {self._needed_hsms}. Applications may be unable to use their keys. Add "
+                                  "an HSM to the source now.")
 
     # Backups
 

@@ -145,6 +145,11 @@ class CloneTest(Case):
         self.assertIn(str(copy), output)
         self.assertEqual((copy.read_text(), config.read_text() != original), (original, True))
 
+    def test_an_interrupted_run_reports_that_the_source_lost_an_hsm(self):
+        output = self.migrate(status=130, env={"HOOK_PATTERN": "delete-hsm", "BEFORE": DELETE_HSM,
+                                               "AFTER": 'kill "$RUNBOOK"'})
+        self.assertIn("The source has only 1 active HSM, but needs 2.", output.stdout)
+
     def test_a_wrong_ca_certificate_stops_the_run_before_anything_is_billed(self):
         self.estate.shell("openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=ca -keyout ca.key -out ca.crt "
                           "-addext keyUsage=digitalSignature 2>&1")
