@@ -190,12 +190,12 @@ class CopyingRoute(BaseRoute):
             if not (drift and drift.is_deleted):
                 self.report.fail("These keys were not migrated, because the plan has no migration method for them. The "
                                  "plan marks them as 'undecided'. Fix the cause and create a new plan, or exclude "
-                                 "these keys with 'localhsm plan --leave-key'.",
+                                 "these keys with 'localhsm plan --leave-key KEY'.",
                                  f"{planned.key}: {printable(planned.reason)}")
         for name in self._undecided_users():
             self.report.fail("These users were not migrated, because the plan has no migration method for them. The "
                              "plan marks them as 'undecided'. Fix the cause and create a new plan, or exclude these "
-                             "users with 'localhsm plan --leave-user'.", name)
+                             "users with 'localhsm plan --leave-user NAME'.", name)
         for reference, planned in self.plan.keys.items():
             if planned.is_unseen:
                 key = self.source.find_key(reference)

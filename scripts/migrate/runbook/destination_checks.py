@@ -226,5 +226,5 @@ class DestinationCheck:
                 self.report.fail("These keys were copied to the destination earlier, but their attributes differ from "
                                  "the originals. Don't delete the copies, because the runbook can't copy the original "
                                  "keys again. Correct the attributes of the copies, or exclude the original keys with "
-                                 "'localhsm plan --leave-key'.",
+                                 "'localhsm plan --leave-key KEY'.",
                                  f"{copy} ({listing(differences_from_plan(planned.key, copy))})")

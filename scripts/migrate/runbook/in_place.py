@@ -87,7 +87,7 @@ class Route(BaseRoute):
         types = self.plan.source.hsm_type, self.plan.destination.hsm_type
         if types != (OLD_TYPE, NEW_TYPE):
             raise Fatal(f"The plan changes the HSM type from {types[0]} to {types[1]}, but the runbook migrates only "
-                        f"from {OLD_TYPE} to {NEW_TYPE}. Run 'localhsm plan --runbook' again.")
+                        f"from {OLD_TYPE} to {NEW_TYPE}. Run 'localhsm plan --runbook DIR' again.")
 
     def check_source_cluster(self) -> None:
         self._notice_start()

@@ -50,7 +50,7 @@ class InPlaceSourceCheck(SourceCheck):
             return REPLAN
         return ("To restore the earlier state, roll back with the command that the runbook prints. To accept the "
                 "change instead, repeat your original 'localhsm plan' command. In that command, exclude the changed "
-                f"key or user with --leave-key or --leave-user. {KEEP_INVENTORY}")
+                f"key or user with --leave-key KEY or --leave-user NAME. {KEEP_INVENTORY}")
 
     def can_skip_user(self, username: str) -> bool:
         return super().can_skip_user(username) or username not in self.plan.users
@@ -146,7 +146,7 @@ class InPlaceSourceCheck(SourceCheck):
             if planned.is_unlisted and not (name == KMS_USER and admin_listed_unseen_keys):
                 self.report.fail("The plan doesn't list the keys of these users, so the runbook can't tell whether any "
                                  "were lost. To skip these users, repeat your original 'localhsm plan' command, and "
-                                 f"add --leave-user. {KEEP_INVENTORY}", name)
+                                 f"add --leave-user NAME. {KEEP_INVENTORY}", name)
             if planned.was_unlocked and self.source.user(name).is_locked:
                 self.report.fail("These users are locked out. An admin can unlock them with 'user change-password'.",
                                  name)

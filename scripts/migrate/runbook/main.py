@@ -127,7 +127,8 @@ def load_route(plan: Plan) -> type[BaseRoute]:
         route_class: type[BaseRoute] = importlib.import_module(f"{__package__}.{ROUTE_MODULES[plan.kind]}").Route
     except (KeyError, ModuleNotFoundError):
         raise Fatal(f"The plan file {plan.path} specifies the destination type '{plan.kind}', but the runbook was "
-                    "generated for a different type of destination. Run 'localhsm plan --runbook' again.") from None
+                    "generated for a different type of destination. Run 'localhsm plan --runbook DIR' "
+                    "again.") from None
     return route_class
 
 

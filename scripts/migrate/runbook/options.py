@@ -32,7 +32,7 @@ which must be in the same directory as migrate.sh.
   --allow-new-keys                Continue even if the source has keys or users that aren't in the plan.
   --skip-iam-check                Don't check the required permissions with the IAM policy simulator.
   --single-commands               Run each cloudhsm-cli command in a separate process instead of an interactive
-                                  session. With this option, passwords are never sent through a pipe.
+                                  session. Passwords are then never sent to cloudhsm-cli through a pipe.
   --signing-keys DIR              Sign quorum and MFA tokens with the private keys in DIR. Name each key file
                                   DIR/CLUSTER_ID/USERNAME.pem or DIR/USERNAME.pem.
   --approval-timeout SECONDS      Wait this long for quorum approvals, typed input, or network access to the

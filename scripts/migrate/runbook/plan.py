@@ -11,7 +11,7 @@ from .keys import TAG, Key, key_from_plan
 from .text import quoted
 from .values import Json
 
-REPLAN = "Run the 'collect' script again, and then create a new plan with 'localhsm plan --lists'."
+REPLAN = "Run the 'collect' script again, and then create a new plan with 'localhsm plan --inventory DIR'."
 NOT_MIGRATED = ("rotate", "stays", "undecided")  # The methods that leave a key or a user on the source.
 QUORUM_SERVICES = ("user", "quorum", "cluster")
 OWNERLESS_KEYS = "only an admin saw "  # How collect reports keys whose owners didn't list them.
@@ -210,4 +210,4 @@ def read_plan(path: Path) -> Plan:
     try:
         return parse_plan(path, Json.load(path))
     except Failure as failure:
-        raise Fatal(f"Can't use the plan file {path}. {failure} Run 'localhsm plan --runbook' again.") from None
+        raise Fatal(f"Can't use the plan file {path}. {failure} Run 'localhsm plan --runbook DIR' again.") from None

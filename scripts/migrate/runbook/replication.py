@@ -56,7 +56,7 @@ def verify_replica(reference: str, source_check: SourceCheck, owner_on_clone: Ac
     if not original.has_same_type(replica) or original.has_other_material(replica):
         raise Failure("On the cloned cluster, this key reference belongs to a different key. These properties differ: "
                       f"{different}. Don't delete the clone's key, because it might not exist anywhere else. Migrate "
-                      "to a new clone, or exclude this key with 'localhsm plan --leave-key'.")
+                      f"to a new clone, or exclude this key with 'localhsm plan --leave-key {reference}'.")
     if different:
         raise Failure(f"The clone has this key, but with different attributes ({different}). Replication doesn't "
                       "update an existing key. Correct the key's attributes on the clone, and run the same command "

@@ -160,8 +160,8 @@ class BaseRoute(abc.ABC):
         for row in self.results.having(PENDING):
             if row.method not in self.key_methods:
                 raise Fatal(f"The plan specifies the migration method '{row.method}' for key {row}. That method "
-                            f"doesn't work with the destination type '{self.plan.kind}'. Run 'localhsm plan --runbook' "
-                            "again.")
+                            f"doesn't work with the destination type '{self.plan.kind}'. "
+                            "Run 'localhsm plan --runbook DIR' again.")
 
     def preflight(self) -> None:
         """Compares the clusters and this host with the plan, and records findings."""
@@ -216,7 +216,7 @@ class BaseRoute(abc.ABC):
                                 "runbook didn't create. Move or rename that file.")
         if not (self.directory / "collect").is_file():
             self.report.finding(Level.WARNING, f"The script {self.directory}/collect is missing, so the migration "
-                                "can't save the final inventory of users and keys. Run 'localhsm plan --runbook' "
+                                "can't save the final inventory of users and keys. Run 'localhsm plan --runbook DIR' "
                                 "again.")
 
     def judge_preflight(self) -> None:

@@ -110,8 +110,10 @@ static void note_method(struct planner *planner)
 		"(a clone), which leaves the source unchanged. To migrate to a clone, run "
 		"'localhsm plan' again with --region. With --region, the destination is always a "
 		"new cluster, even if you specify the current Region.",
-	    [DESTINATION_KMS] = "migrate.sh wraps each secret or private key, and imports it into "
-				"a separate KMS key.",
+	    [DESTINATION_KMS] =
+		"migrate.sh wraps each secret or private key, and imports it into "
+		"a separate KMS key. For each import, it creates a temporary wrapping "
+		"key on the source, and then deletes that key.",
 	};
 	const struct plan *plan = planner->plan;
 
