@@ -464,10 +464,6 @@ MUST_CHECK int estate_check_cluster_kind(
 MUST_CHECK int estate_check_restore(struct estate *estate, int64_t partition, enum hsm_type type,
     enum cluster_mode mode, struct error *err);
 /*
- * Checks that CopyBackupToRegion can copy between two supported Regions. No transaction is needed.
- */
-MUST_CHECK int estate_check_backup_copy(const char *from, const char *to, struct error *err);
-/*
  * Every Region has three predefined subnets with fixed IDs, each in a different Availability Zone.
  */
 #define STANDARD_SUBNETS 3

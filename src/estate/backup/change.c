@@ -142,7 +142,7 @@ int estate_modify_backup_attributes(struct estate *estate, const char *backup_id
 	    &never_expires, backup, err);
 }
 
-int estate_check_backup_copy(const char *from, const char *to, struct error *err)
+static int check_copy_between(const char *from, const char *to, struct error *err)
 {
 	if (region_same_partition(from, to))
 		return 0;
@@ -161,7 +161,7 @@ static int check_destination(
 	if (strcmp(region, estate->region) == 0)
 		return error_raisef(err, ERR_API_INVALID_REQUEST,
 		    "Backup '%s' is in region %s already.", row->backup_id, region);
-	return estate_check_backup_copy(estate->region, region, err);
+	return check_copy_between(estate->region, region, err);
 }
 
 /* The copy holds what the backup does: both have the one frozen partition. */
