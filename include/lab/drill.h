@@ -158,7 +158,8 @@ struct drill_lapse {
 	enum drill_reason reason;
 	/*
 	 * For REASON_NO_RECOVERY: the program, the number of its calls that failed after the fault
-	 * had ended, and the last error.
+	 * had ended, and the last error. If the command just stopped sending requests, 'n_failed'
+	 * is 0.
 	 */
 	const char *program, *error;
 	unsigned n_failed;

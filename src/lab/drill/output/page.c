@@ -56,7 +56,8 @@ static void put_limits(struct page *page, const struct drill_view *view, size_t 
 		    "inject faults into. Check that the command doesn't exit early.");
 	else if (drill->n_changes == 0)
 		page_put(page, PAGE_PARAGRAPH,
-		    "The command made no changes, so only its read requests were tested.");
+		    "The command made no changes, so only its read requests and cryptographic "
+		    "operations were tested.");
 	if (drill->has_stopped)
 		page_put(page, PAGE_PARAGRAPH,
 		    "The drill stopped at the first failure because of --fail-fast.");
