@@ -213,6 +213,18 @@ bool directory_is_unused(const struct setup *setup, const struct private_directo
 	return directory->only_links && !path_within(directory->path, setup->isolation->directory);
 }
 
+bool directory_is_common(const char *path)
+{
+	static const char *const common[] = {"/etc", "/home", "/mnt", "/opt", "/run", "/usr",
+	    "/usr/local", "/var", "/var/cache", "/var/lib", "/var/log"};
+
+	for (size_t i = 0; i < ARRAY_LENGTH(common); i++) {
+		if (strcmp(path, common[i]) == 0)
+			return true;
+	}
+	return directory_is_system(path) || directory_is_public(path);
+}
+
 bool directory_is_public(const char *path)
 {
 	struct stat status;

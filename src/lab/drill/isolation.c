@@ -150,7 +150,7 @@ static void choose_overlays(const struct setup *setup, const struct private_dire
 		if (added->link_target)
 			added->path = added->link_target;
 		/* A mirror around the other directories would prevent their overlays. */
-		if (added->link_target && !is_nested &&
+		if (added->link_target && !added->is_optional && !is_nested &&
 		    has_directories_below(setup, wanted, added->path)) {
 			links_expose(setup, added->path);
 			chosen->count--;

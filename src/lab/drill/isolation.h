@@ -59,7 +59,8 @@ struct private_directory {
 	/*
 	 * If the directory is private only because a symbolic link leads there, this is the link's
 	 * target. Otherwise, it is NULL. For a target that isn't a directory, an overlay covers the
-	 * target's parent, but a mirror's 'path' is the target itself.
+	 * target's parent, but a mirror's 'path' is the target itself. The surroundings of a target
+	 * or of the working directory, such as a Git checkout, count as an optional target.
 	 */
 	const char *link_target;
 	bool is_nearby; /* True if that link is in the working directory. */
@@ -164,6 +165,11 @@ bool directory_is_unused(const struct setup *setup, const struct private_directo
 bool directory_is_public(const char *path);
 /* Returns true for a directory such as / or /proc, which can never be private. */
 bool directory_is_system(const char *path);
+/*
+ * Returns true for a system directory, a public one, or one such as /var that holds the files of
+ * many unrelated programs.
+ */
+bool directory_is_common(const char *path);
 /* Returns true for a compiled program, a device, or a path in a directory such as /usr/lib. */
 bool path_is_installed(const char *path);
 
@@ -199,7 +205,8 @@ bool listed_file_is_changeable(const struct listed_file *file);
 MUST_CHECK bool links_resolve(const char *path, char real[PATH_MAX]);
 /*
  * Searches the working directory, the client configuration, and the directories in 'found' for
- * links that lead elsewhere, and adds their targets to 'found'.
+ * links that lead elsewhere, and adds their targets to 'found'. Also adds the surroundings of the
+ * working directory and of the targets of its links.
  */
 void links_find_targets(const struct setup *setup, struct private_directories *found);
 /*

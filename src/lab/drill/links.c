@@ -130,6 +130,49 @@ static bool is_private(const struct setup *setup, const struct private_directori
 	       path_within(setup->request->workspace, link->target);
 }
 
+/* Returns the root of the Git checkout that contains 'directory', or NULL. */
+static const char *find_checkout(struct pool *pool, const char *directory)
+{
+	for (; directory[0] == '/' && directory[1] != '\0';
+	     directory = parent_of(pool, directory)) {
+		if (file_exists(pool_format(pool, "%s/.git", directory)))
+			return directory;
+	}
+	return NULL;
+}
+
+/* Makes 'directory' private if that is possible. The directory may be NULL. */
+static void add_surroundings(
+    const struct setup *setup, const char *directory, struct private_directories *found)
+{
+	if (!directory || directory_is_common(directory) || found->count >= DIRECTORIES_MAX ||
+	    path_within(setup->isolation->directory, directory))
+		return;
+	for (size_t i = 0; i < found->count; i++) {
+		const struct private_directory *other = &found->items[i];
+		const char *path = other->link_target ? other->link_target : other->path;
+
+		if (path_within(path, directory) && !directory_is_public(path))
+			return;
+	}
+	*POOL_ADD(setup->pool, found->items, found->count) = (struct private_directory){
+	    .path = directory, .is_optional = true, .link_target = directory};
+}
+
+/*
+ * Returns the directory whose files a command is likely to use along with a link's target. That is
+ * the target's Git checkout, its installation prefix, or its parent.
+ */
+static const char *surroundings_of(struct pool *pool, const char *target)
+{
+	const char *parent = parent_of(pool, target), *checkout = find_checkout(pool, parent);
+	const bool is_bin = strcmp(parent + file_directory_length(parent), "bin") == 0;
+
+	if (checkout && !directory_is_common(checkout))
+		return checkout;
+	return is_bin ? parent_of(pool, parent) : parent;
+}
+
 static void add_link(const struct setup *setup, const char *root, const char *path,
     struct private_directories *found)
 {
@@ -147,13 +190,14 @@ static void add_link(const struct setup *setup, const char *root, const char *pa
 		return;
 	is_directory = stat(real, &status) == 0 && S_ISDIR(status.st_mode);
 	if (found->count >= DIRECTORIES_MAX || directory_is_system(real) ||
-	    directory_is_public(real))
+	    directory_is_public(real)) {
 		links_expose(setup, link.target);
-	else
-		*POOL_ADD(setup->pool, found->items, found->count) = (struct private_directory){
-		    .path = is_directory ? link.target : parent_of(setup->pool, real),
-		    .link_target = link.target,
-		    .is_nearby = path_within(isolation->directory, path) != NULL};
+		return;
+	}
+	*POOL_ADD(setup->pool, found->items, found->count) = (struct private_directory){
+	    .path = is_directory ? link.target : parent_of(setup->pool, real),
+	    .link_target = link.target,
+	    .is_nearby = path_within(isolation->directory, path) != NULL};
 }
 
 static void search(const struct setup *setup, const char *root, struct private_directories *found)
@@ -182,7 +226,15 @@ static void search(const struct setup *setup, const char *root, struct private_d
 
 void links_find_targets(const struct setup *setup, struct private_directories *found)
 {
-	search(setup, setup->isolation->directory, found);
+	const char *directory = setup->isolation->directory;
+
+	search(setup, directory, found);
+	add_surroundings(setup, find_checkout(setup->pool, directory), found);
+	for (size_t i = 0; i < found->count; i++) {
+		if (found->items[i].is_nearby)
+			add_surroundings(setup,
+			    surroundings_of(setup->pool, found->items[i].link_target), found);
+	}
 	search(
 	    setup, pool_format(setup->pool, "%s/" TRIAL_ESTATE, setup->request->workspace), found);
 	/* The list grows during this loop, because a link's target can contain more links. */

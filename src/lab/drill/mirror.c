@@ -177,7 +177,7 @@ static void report_links(const struct mirror *mirror, const struct private_direc
 		    !(S_ISREG(status.st_mode) || S_ISDIR(status.st_mode)))
 			continue;
 		*POOL_ADD(setup->pool, reachable.items, reachable.count) = path;
-		if (!is_guarded)
+		if (!is_guarded && !directory->is_optional)
 			*POOL_ADD(setup->pool, isolation->exposed.items, isolation->exposed.count) =
 			    path;
 	}

@@ -494,6 +494,38 @@ class LinkTest(OutsideCase):
         os.symlink(self.secret, self.user + "/backups/latest")
         self.keeps_originals(EACH_MODE, "echo new >~/backups/latest")
 
+    def test_files_next_to_a_target_are_copied(self):
+        self.secret.with_suffix(".bak").write_text("previous\n")
+        (self.outside / "audit").write_text("old\n")
+        (self.outside / "tool/bin").mkdir(parents=True)
+        (self.outside / "tool/bin/job").touch()
+        os.symlink(self.secret, self.estate.path("admin"))
+        os.symlink(self.outside / "tool/bin/job", self.estate.path("job"))
+        self.keeps_originals(EACH_MODE, """file=$(realpath admin); [ "$(find "${file%/*}" -type f -name '*.bak')" ]
+            cp "$file" "$file.bak"; touch "$(dirname "$(realpath job)")/../state" """)
+        os.symlink(self.secret.parent, self.estate.path("secrets"))
+        self.keeps_originals(EACH_MODE, "echo new >secrets/../audit")
+
+    def test_linked_siblings_share_a_mount_and_are_not_mount_points(self):
+        for name in "pending", "retried":
+            (self.outside / name).mkdir()
+            os.symlink(self.outside / name, self.estate.path(name))
+        result = self.keeps_originals(one_of(WITH_MOUNTS), """touch pending/a; ln pending/a retried/$$
+            old=$(realpath pending); cp -a "$old" "$old.new"; rm -r "$old"; mv "$old.new" "$old" """)
+        self.assertTrue(result is None or result.data["protection"] == "mount-namespace")
+
+    def test_checkout_around_the_working_directory_or_a_target_is_copied(self):
+        job = self.outside / "deploy/hsm"
+        job.mkdir(parents=True)
+        (job / "job.sh").write_text(PRELUDE + 'set -e; [ ! -L ../../secrets ]; echo new >../../.git/HEAD; carol')
+        (self.outside / ".git").mkdir()
+        for machine in EACH_MODE:
+            self.estate.run(*machine, "localhsm", "drill", *ONE_TRIAL, "--", "bash", "job.sh", cwd=job, env=self.env,
+                            check=True)
+            self.assertEqual(os.listdir(self.outside / ".git"), [])
+        os.symlink(job, self.estate.path("config"))
+        self.keeps_originals(EACH_MODE, "touch config/../../.git/HEAD; ln config/../../.git/HEAD config/$$")
+
 
 def fill(directory, count):
     os.mkdir(directory)
