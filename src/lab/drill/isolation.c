@@ -332,6 +332,7 @@ static int give_up_mounts(const struct setup *setup, bool *has_changed, struct e
 	*has_changed = *has_changed && isolation->has_mounts && landlock_is_complete();
 	if (!*has_changed)
 		return 0;
+	watch_end_neighbors(setup);
 	if (isolation->temporary)
 		(void)rmdir(template_file(setup, isolation->temporary, path));
 	isolation->temporary = NULL;
@@ -355,6 +356,7 @@ void isolation_end(struct setup *setup, struct drill *drill)
 
 	if (!isolation)
 		return;
+	watch_end_neighbors(setup);
 	drill->has_mounts = isolation->has_mounts;
 	drill->has_landlock =
 	    isolation->landlock.protects_files && !isolation->landlock.allows_public;

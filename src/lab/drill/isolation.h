@@ -97,6 +97,23 @@ struct landlock {
 	bool allows_public;
 };
 
+/* A directory can be huge, so a listing stops after about this many files. */
+#define LISTING_MAX 20000
+
+/* The metadata of the files in some directory trees. Set the first two fields, and free 'pool'. */
+struct listing {
+	const struct setup *setup;
+	/* Returns true for a file or directory that the listing must omit. */
+	bool (*is_skipped)(const struct setup *setup, const char *path);
+	struct pool pool;
+	struct listed_file {
+		const char *path;
+		struct statx status;
+		bool is_root, has_listed_entries;
+	} * items;
+	size_t count;
+};
+
 struct isolation {
 	const char *directory; /* The working directory, with symbolic links resolved. */
 	/* The directories that should be private, and those that are in the chosen mode. */
@@ -104,8 +121,18 @@ struct isolation {
 	struct covers covers;
 	/* The original directories that mounts or Landlock protect, if the system allows either. */
 	struct drill_names guarded;
-	/* The originals outside 'guarded' to which a symbolic link in a copy leads. */
+	/*
+	 * The targets of the user's links that nothing protects from a write through the link. For
+	 * links in the working directory, this includes targets that only a hard-coded path
+	 * reaches.
+	 */
 	struct drill_names exposed;
+	/*
+	 * The other originals near the copies that nothing protects. A correct command or another
+	 * program may change them, so a change causes only a warning when the drill ends.
+	 */
+	struct drill_names neighbors;
+	struct listing neighbors_before;
 	struct drill_names uncopied; /* See struct drill. */
 	struct drill_names special;  /* The sockets and named pipes among the user's files. */
 	struct user_link *links;
@@ -175,22 +202,6 @@ bool path_is_installed(const char *path);
 
 /* listing.c */
 
-/* A directory can be huge, so a listing stops after about this many files. */
-#define LISTING_MAX 20000
-
-/* The metadata of the files in some directory trees. Set the first two fields, and free 'pool'. */
-struct listing {
-	const struct setup *setup;
-	/* Returns true for a file or directory that the listing must omit. */
-	bool (*is_skipped)(const struct setup *setup, const char *path);
-	struct pool pool;
-	struct listed_file {
-		const char *path;
-		struct statx status;
-		bool is_root, has_listed_entries;
-	} * items;
-	size_t count;
-};
 /*
  * Adds the paths in 'roots' and the files below them, in breadth-first order. Returns false if it
  * stopped at LISTING_MAX. That limit doesn't apply to the working directory.
@@ -292,7 +303,8 @@ MUST_CHECK int drill_create_template(
 
 /*
  * Builds a mirror of each private directory that has no overlay mount, and warns about the files
- * that don't fit. Each trial later gets its own copy of the mirrors. Fails with ERR_RUN.
+ * that don't fit. Each trial later gets its own copy of the mirrors. Also starts to watch the
+ * neighbors. Fails with ERR_RUN.
  */
 MUST_CHECK int mirror_build(const struct setup *setup, struct error *err);
 
@@ -368,6 +380,10 @@ void watch_begin(const struct setup *setup, struct listing *listing);
 /* Fails with ERR_RUN if the command might have changed a file since watch_begin(). */
 MUST_CHECK int watch_check(
     const struct setup *setup, const struct listing *before, struct error *err);
+/* Records the state of the isolation's neighbors. Call watch_end_neighbors() afterward. */
+void watch_begin_neighbors(const struct setup *setup);
+/* Warns about the neighbors that have changed since watch_begin_neighbors(), if it was called. */
+void watch_end_neighbors(const struct setup *setup);
 
 /* input.c */
 

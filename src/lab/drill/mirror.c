@@ -4,7 +4,8 @@
  *
  * A mirror has the same entries as the original directory. An entry that doesn't fit within the
  * limits is a symbolic link to the original, and the drill reports its path. The mirror's parent
- * directories are filled with links too, so that paths that contain ".." still work.
+ * directories are filled with links too, so that paths that contain ".." still work. These links
+ * are also reported, except in directories such as /, /var, and /tmp.
  */
 #include "lab/drill/isolation.h"
 
@@ -204,6 +205,11 @@ static int fill_mirror(
 	struct drill_names copied = {.count = 0};
 	int rc = 0;
 
+	if (!directory_is_guarded(directory))
+		drill_names_add(setup->pool,
+		    directory->is_nearby ? &setup->isolation->exposed
+					 : &setup->isolation->neighbors,
+		    directory->path);
 	if (directory->only_links)
 		(void)add_entries(&mirror, directory->path, UINT64_MAX);
 	else
@@ -223,20 +229,59 @@ static int fill_mirror(
 	return rc;
 }
 
-static int fill_ancestors(const struct setup *setup, const char *path, struct error *err)
+/* Fills the directories above 'path' with links, and adds those worth reporting to 'linked'. */
+static int fill_ancestors(
+    const struct setup *setup, const char *path, struct drill_names *linked, struct error *err)
 {
-	struct mirror mirror = {.setup = setup};
+	int rc = 0;
 
-	for (const char *slash = path; slash; slash = strchr(slash + 1, '/'))
-		(void)add_entries(
-		    &mirror, pool_copy(setup->pool, path, (size_t)(slash - path)), UINT64_MAX);
-	return link_pending(&mirror, err);
+	for (size_t len = strlen(path); rc == 0 && len-- > 0;) {
+		struct mirror mirror = {.setup = setup};
+		const char *ancestor;
+
+		if (path[len] != '/')
+			continue;
+		ancestor = pool_copy(setup->pool, path, len);
+		(void)add_entries(&mirror, ancestor, UINT64_MAX);
+		rc = link_pending(&mirror, err);
+		if (len == 0 || directory_is_common(ancestor))
+			continue;
+		for (size_t i = 0; i < mirror.pending.count; i++) {
+			if (strcmp(mirror.pending.items[i], setup->request->workspace) != 0)
+				*POOL_ADD(setup->pool, linked->items, linked->count) =
+				    mirror.pending.items[i];
+		}
+	}
+	return rc;
+}
+
+static void report_ancestors(const struct setup *setup, const struct drill_names *linked)
+{
+	struct isolation *isolation = setup->isolation;
+	struct bytes text = BYTES_INIT;
+
+	if (linked->count == 0)
+		return;
+	for (size_t i = 0; i < linked->count; i++) {
+		const char *path = linked->items[i];
+
+		*POOL_ADD(setup->pool, isolation->uncopied.items, isolation->uncopied.count) = path;
+		*POOL_ADD(setup->pool, isolation->neighbors.items, isolation->neighbors.count) =
+		    path;
+	}
+	bytes_append_text(&text,
+	    "The drill doesn't copy or protect these paths, which the command can reach through "
+	    "'..': ");
+	drill_append_paths(linked, &text);
+	bytes_append_text(&text, ". If the command writes to them, it changes your original files");
+	setup->request->warn(setup->request->warn_context, pool_take(setup->pool, &text));
 }
 
 int mirror_build(const struct setup *setup, struct error *err)
 {
 	const struct isolation *isolation = setup->isolation;
 	const struct private_directories *others = &isolation->others;
+	struct drill_names linked = {.count = 0};
 	int rc = 0;
 
 	/*
@@ -245,11 +290,15 @@ int mirror_build(const struct setup *setup, struct error *err)
 	 */
 	for (size_t i = others->count; rc == 0 && i-- > 0;)
 		rc = others->items[i].has_overlay ? 0 : fill_mirror(setup, &others->items[i], err);
+	if (rc == 0 && !isolation->has_mounts)
+		rc = fill_ancestors(setup, isolation->directory, &linked, err);
 	for (size_t i = 0; rc == 0 && i < others->count; i++) {
 		if (!others->items[i].has_overlay)
-			rc = fill_ancestors(setup, others->items[i].path, err);
+			rc = fill_ancestors(setup, others->items[i].path, &linked, err);
 	}
-	if (rc == 0 && !isolation->has_mounts)
-		rc = fill_ancestors(setup, isolation->directory, err);
+	if (rc == 0) {
+		report_ancestors(setup, &linked);
+		watch_begin_neighbors(setup);
+	}
 	return rc == 0 ? pool_check(setup->pool, err) : rc;
 }

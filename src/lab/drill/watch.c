@@ -4,7 +4,7 @@
  * and, without a mount namespace, the originals of all private directories.
  *
  * Other programs keep running during a drill, so a change counts only if the command could have
- * made it.
+ * made it. The neighbors of the copies are compared only once, and cause only a warning.
  */
 #include "lab/drill/isolation.h"
 
@@ -252,13 +252,14 @@ static void find_changes(
 		if (old || file->is_root || covers_parent(before, file->path))
 			compare_file(changes, old, file);
 	}
+	if (changes->count > CHANGES_SHOWN)
+		bytes_append_format(&changes->text, "; and %zu more %s",
+		    COUNTED(changes->count - CHANGES_SHOWN, "change"));
+	globfree(&changes->descriptors);
 }
 
 static int report_changes(struct changes *changes, struct error *err)
 {
-	if (changes->count > CHANGES_SHOWN)
-		bytes_append_format(&changes->text, "; and %zu more %s",
-		    COUNTED(changes->count - CHANGES_SHOWN, "change"));
 	if (changes->has_estate)
 		return error_raisef(err, ERR_RUN,
 		    "The drill stopped because the command or another program changed your own "
@@ -272,7 +273,7 @@ static int report_changes(struct changes *changes, struct error *err)
 	    "because %s. Keep the command's files in the working directory, and use relative "
 	    "paths. If another program made the changes, stop that program and run the drill again",
 	    bytes_text(&changes->text),
-	    changes->setup->isolation->has_mounts ? "it couldn't copy the target of a symbolic link"
+	    changes->setup->isolation->has_mounts ? "it couldn't mount a copy over a link's target"
 						  : "this system doesn't allow mount namespaces");
 }
 
@@ -289,8 +290,44 @@ int watch_check(const struct setup *setup, const struct listing *before, struct 
 	rc = pool_check(setup->pool, err);
 	if (rc == 0 && changes.count > 0)
 		rc = report_changes(&changes, err);
-	globfree(&changes.descriptors);
 	bytes_done(&changes.text);
 	pool_done(&after.pool);
 	return rc;
+}
+
+static void list_neighbors(const struct setup *setup, struct listing *listing)
+{
+	const struct drill_names *neighbors = &setup->isolation->neighbors;
+
+	*listing = (struct listing){.setup = setup, .is_skipped = is_ignored};
+	(void)listing_add(listing, neighbors->items, neighbors->count);
+	array_sort(listing->items, listing->count, sizeof(*listing->items), compare_texts);
+	setup->pool->failed |= listing->pool.failed;
+}
+
+void watch_begin_neighbors(const struct setup *setup)
+{
+	list_neighbors(setup, &setup->isolation->neighbors_before);
+}
+
+void watch_end_neighbors(const struct setup *setup)
+{
+	struct listing *before = &setup->isolation->neighbors_before, after;
+	struct changes changes = {.setup = setup, .text = BYTES_INIT};
+
+	if (!before->setup)
+		return;
+	list_neighbors(setup, &after);
+	if (!setup->pool->failed)
+		find_changes(before, &after, &changes);
+	if (changes.count > 0)
+		setup->request->warn(setup->request->warn_context,
+		    pool_format(setup->pool,
+			"The command or another program changed original files that the drill "
+			"doesn't protect (%s). The changes have not been undone",
+			bytes_text(&changes.text)));
+	bytes_done(&changes.text);
+	pool_done(&after.pool);
+	pool_done(&before->pool);
+	*before = (struct listing){.setup = NULL};
 }

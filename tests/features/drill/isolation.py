@@ -94,6 +94,10 @@ class IsolationCase(DrillCase):
         self.assertEqual((self.estate.tables(), files_of(self.estate.client), files_of(self.estate.home)), before)
         return result
 
+    def uncopied(self, data):
+        """Returns the uncopied paths in the test's own directory. The paths above it depend on other tests."""
+        return [path for path in data["uncopied-paths"] if path.startswith(self.estate.dir + "/")]
+
     def passes(self, machine, script, *options, **more):
         result = self.start(machine, script, "drill", *(options or ONE_TRIAL), **more)
         self.assertEqual((result.status, result.answer["error_code"]), (0, 0), str(result))
@@ -227,7 +231,7 @@ class DirectoryTest(IsolationCase):
                 result = self.start(machine, f"echo >{path}; carol", "drill")
                 self.assertIn(f"blocked a write to your original file {path}.", result.data)
         for machine in one_of(WITHOUT_MOUNTS):
-            limit, = self.passes(machine, f"touch {self.user}/new || :; carol")["limits"]
+            limit = self.passes(machine, f"touch {self.user}/new || :; carol")["limits"][0]
             self.assertIn(self.user + "/new", limit["reason"])
         self.assertEqual(os.listdir(self.user), [".local"])
 
@@ -526,6 +530,24 @@ class LinkTest(OutsideCase):
         os.symlink(job, self.estate.path("config"))
         self.keeps_originals(EACH_MODE, "touch config/../../.git/HEAD; ln config/../../.git/HEAD config/$$")
 
+    def test_link_above_the_copies_is_named_and_a_change_causes_a_warning(self):
+        job = self.outside / "releases/1"
+        job.mkdir(parents=True)
+        (job / "job.sh").write_text(PRELUDE + "echo new >>../../secrets/admin; carol")
+        for machine in one_of(WITHOUT_MOUNTS) + one_of(WATCH_ONLY):
+            result = self.estate.run(*machine, "localhsm", "drill", *ONE_TRIAL, "--", "bash", "job.sh", cwd=job,
+                                     env=self.env, check=True)
+            self.assertIn(f"can reach through '..': {self.secret.parent}", result.stderr)
+            self.assertIn(str(self.secret.parent), result.data["uncopied-paths"])
+            self.assertIn(f"{self.secret} was modified", result.stderr)
+
+    def test_hard_coded_write_to_a_target_stops_the_drill(self):
+        os.symlink(self.secret.parent, self.estate.path("secrets"))
+        for machine in one_of(WITHOUT_MOUNTS) + one_of(WATCH_ONLY):
+            result = self.start(machine, f"echo new >>{self.secret}; carol", "drill", *ONE_TRIAL)
+            self.assertRefused(result)
+            self.assertIn(f"{self.secret} was modified", result.data)
+
 
 def fill(directory, count):
     os.mkdir(directory)
@@ -547,7 +569,7 @@ class MirrorTest(OutsideCase):
             os.utime(directory, (0, 0))
         result = self.keeps_originals(ALL_MODES.values(), """[ $(find ~/requests -type f | wc -l) = 120 ]
             [ $(find ~/requests done -type d -mtime +30 | wc -l) = 2 ]""")
-        self.assertEqual((result.data["uncopied-paths"], result.data["limits"]), ([], []))
+        self.assertEqual(self.uncopied(result.data), [])
 
     def test_directory_that_does_not_fit_is_named_before_the_first_run_and_in_the_result(self):
         requests = self.user + "/requests"
@@ -555,14 +577,14 @@ class MirrorTest(OutsideCase):
         for machine in one_of(WITHOUT_MOUNTS) + one_of(WATCH_ONLY):
             result = self.keeps_originals([machine], "[ -e ~/requests/0.wrapped ]", "--max-copy", "1")
             self.assertIn(f"which the command might change: {requests}.", result.stderr)
-            self.assertEqual(result.data["uncopied-paths"], [requests])
+            self.assertEqual(self.uncopied(result.data), [requests])
             self.assertIn(requests, result.data["limits"][0]["reason"])
 
     def test_result_names_a_socket_that_the_copy_lacks(self):
         with socket.socket(socket.AF_UNIX) as agent:
             agent.bind(self.estate.path("agent"))
             for machine in EACH_MODE:
-                self.assertEqual(self.passes(machine, "carol")["uncopied-paths"], [self.estate.path("agent")])
+                self.assertEqual(self.uncopied(self.passes(machine, "carol")), [self.estate.path("agent")])
 
 
 class ComparisonTest(OutsideCase):

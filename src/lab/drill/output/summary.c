@@ -221,8 +221,9 @@ const char *drill_protection(const struct drill *drill)
 	if (drill->has_mounts)
 		return "A mount namespace protected your original files in the copied directories.";
 	return drill->has_landlock
-		   ? "Landlock protected your original files, except their permissions and times."
-		   : "Nothing protected your original files, but a limited check found no changes.";
+		   ? "Landlock protected some of your original files, but not permissions or times."
+		   : "Nothing protected your original files, and only some were checked for "
+		     "changes.";
 }
 
 static bool skipped_creation_delay(const struct drill *drill)
