@@ -8,6 +8,7 @@
 #include "base/files.h"
 #include "base/sandbox.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -43,6 +44,15 @@ static const char *parent_of(struct pool *pool, const char *path)
 	const size_t len = file_directory_length(path);
 
 	return pool_copy(pool, path, len > 1 ? len - 1 : len);
+}
+
+/* Shortens an absolute path so that at most its last component doesn't exist. */
+static const char *first_missing(struct pool *pool, const char *path)
+{
+	while (path[0] == '/' && path[1] != '\0' && access(parent_of(pool, path), F_OK) != 0 &&
+	       errno == ENOENT)
+		path = parent_of(pool, path);
+	return path;
 }
 
 /* Returns true if the command could create or change a file through a link to 'target'. */
@@ -184,9 +194,10 @@ static void add_link(const struct setup *setup, const char *root, const char *pa
 
 	if (!links_resolve(path, real) || path_within(root, real) || path_is_installed(real))
 		return;
-	link = (struct user_link){pool_text(setup->pool, path), pool_text(setup->pool, real)};
+	link = (struct user_link){
+	    pool_text(setup->pool, path), first_missing(setup->pool, pool_text(setup->pool, real))};
 	*POOL_ADD(setup->pool, isolation->links, isolation->n_links) = link;
-	if (is_private(setup, found, &link) || !is_changeable(setup, real))
+	if (is_private(setup, found, &link) || !is_changeable(setup, link.target))
 		return;
 	is_directory = stat(real, &status) == 0 && S_ISDIR(status.st_mode);
 	if (found->count >= DIRECTORIES_MAX || directory_is_system(real) ||
@@ -195,7 +206,7 @@ static void add_link(const struct setup *setup, const char *root, const char *pa
 		return;
 	}
 	*POOL_ADD(setup->pool, found->items, found->count) = (struct private_directory){
-	    .path = is_directory ? link.target : parent_of(setup->pool, real),
+	    .path = is_directory ? link.target : parent_of(setup->pool, link.target),
 	    .link_target = link.target,
 	    .is_nearby = path_within(isolation->directory, path) != NULL};
 }

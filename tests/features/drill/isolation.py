@@ -548,6 +548,10 @@ class LinkTest(OutsideCase):
             self.assertRefused(result)
             self.assertIn(f"{self.secret} was modified", result.data)
 
+    def test_dangling_link_whose_target_has_no_parent_leads_to_a_copy(self):
+        os.symlink(self.outside / "state/hsm", self.estate.path("state"))
+        self.keeps_originals(EACH_MODE, 'mkdir -p "$(readlink state)"; echo new >state/admin')
+
 
 def fill(directory, count):
     os.mkdir(directory)
