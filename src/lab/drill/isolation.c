@@ -260,6 +260,7 @@ static int choose_protection(
 {
 	struct isolation *isolation = setup->isolation;
 
+	isolation->why_no_mounts = "this system doesn't allow mount namespaces";
 	isolation->has_mounts = can_mount(setup);
 	if (isolation->has_mounts) {
 		choose_overlays(setup, wanted);
@@ -337,6 +338,8 @@ static int give_up_mounts(const struct setup *setup, bool *has_changed, struct e
 		(void)rmdir(template_file(setup, isolation->temporary, path));
 	isolation->temporary = NULL;
 	isolation->has_mounts = false;
+	isolation->why_no_mounts =
+	    "the command needs a rename or hard link that fails in a mount namespace";
 	choose_mirrors(setup, &isolation->wanted);
 	list_guarded(setup->pool, isolation);
 	rc = landlock_prepare(setup, err);

@@ -138,6 +138,8 @@ struct isolation {
 	struct user_link *links;
 	size_t n_links;
 	bool has_mounts;
+	/* A clause that says why 'has_mounts' is false, for use after "because". */
+	const char *why_no_mounts;
 	/*
 	 * The path of the tested command's temporary directory, or NULL for the default location
 	 * inside the trial's directory. Any other location is inside the sandboxed version of one

@@ -67,11 +67,10 @@ static const char *explain_path(const struct setup *setup, const char *path)
 		return NULL;
 	if (isolation_guards(isolation, path))
 		return pool_format(setup->pool,
-		    "The drill blocked a write to your original file %s. This system doesn't allow "
-		    "mount namespaces, so the drill can't redirect the write to a private copy. "
-		    "Keep "
-		    "the file in the working directory, and use a relative path.",
-		    shown);
+		    "The drill blocked a write to your original file %s. The drill can't "
+		    "redirect the write to a private copy, because %s. Keep the file in the "
+		    "working directory, and use a relative path.",
+		    shown, isolation->why_no_mounts);
 	for (size_t i = 0; i < isolation->guarded.count; i++) {
 		if (path_within(path, isolation->guarded.items[i]) && directory_is_public(path))
 			return in_public_directory;
@@ -80,14 +79,14 @@ static const char *explain_path(const struct setup *setup, const char *path)
 				   ? in_public_directory
 				   : pool_format(setup->pool,
 					 "The drill blocked a write to %s. The drill "
-					 "write-protects the directory %s, because this system "
-					 "doesn't allow the mount namespaces that would isolate "
-					 "your files. This protection also prevents the command "
+					 "write-protects the directory %s, because %s. "
+					 "This protection also prevents the command "
 					 "from creating files in any parent of that directory. "
 					 "Create the file in $TMPDIR or in the working directory "
 					 "instead.",
 					 shown,
-					 obstacles_quote(setup->pool, isolation->guarded.items[i]));
+					 obstacles_quote(setup->pool, isolation->guarded.items[i]),
+					 isolation->why_no_mounts);
 	}
 	return NULL;
 }
@@ -186,11 +185,11 @@ static const char *explain_mount_error(const struct setup *setup, size_t number,
 static const char *explain_cross_device_copy(const struct setup *setup, const char *line)
 {
 	return pool_format(setup->pool,
-	    "A rename or hard link failed with the message \"%s\". This system doesn't allow mount "
-	    "namespaces, so the command runs in a copy of the working directory. The command can't "
+	    "A rename or hard link failed with the message \"%s\". The command runs in a copy "
+	    "of the working directory, because %s. The command can't "
 	    "move or hard-link files into the copy from other directories. Use 'cp', or create the "
 	    "file in $TMPDIR.",
-	    obstacles_quote(setup->pool, line));
+	    obstacles_quote(setup->pool, line), setup->isolation->why_no_mounts);
 }
 
 static const char *explain_landlock_error(
@@ -266,14 +265,21 @@ struct obstacles obstacles_find(const struct setup *setup, size_t number)
 
 const char *obstacles_suggest(const struct setup *setup)
 {
-	return setup->isolation->has_mounts
-		   ? "If the command succeeds outside the drill, check whether it uses a Unix "
-		     "socket or a named pipe. The drill copies several directories, such as the "
-		     "working directory and your home directory. The command can't reach other "
-		     "programs through a socket or pipe in a copied directory"
-		   : "If the command succeeds outside the drill, check whether it uses absolute "
-		     "paths to files in the working directory, your home directory, or a link's "
-		     "target. The drill "
-		     "runs the command in copies of those directories. The copies can't appear at "
-		     "the original paths, because this system doesn't allow mount namespaces";
+	const struct isolation *isolation = setup->isolation;
+	struct bytes text = BYTES_INIT;
+
+	if (isolation->has_mounts)
+		bytes_append_text(&text,
+		    "If the command succeeds outside the drill, check whether it uses a Unix "
+		    "socket or a named pipe. The drill copies several directories, such as the "
+		    "working directory and your home directory. The command can't reach other "
+		    "programs through a socket or pipe in a copied directory");
+	else
+		bytes_append_format(&text,
+		    "If the command succeeds outside the drill, check whether it uses absolute "
+		    "paths to files in the working directory, your home directory, or a link's "
+		    "target. The drill runs the command in copies of those directories. The copies "
+		    "can't appear at the original paths, because %s",
+		    isolation->why_no_mounts);
+	return pool_take(setup->pool, &text);
 }

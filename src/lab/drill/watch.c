@@ -274,7 +274,7 @@ static int report_changes(struct changes *changes, struct error *err)
 	    "paths. If another program made the changes, stop that program and run the drill again",
 	    bytes_text(&changes->text),
 	    changes->setup->isolation->has_mounts ? "it couldn't mount a copy over a link's target"
-						  : "this system doesn't allow mount namespaces");
+						  : changes->setup->isolation->why_no_mounts);
 }
 
 int watch_check(const struct setup *setup, const struct listing *before, struct error *err)

@@ -552,6 +552,13 @@ class LinkTest(OutsideCase):
         os.symlink(self.outside / "state/hsm", self.estate.path("state"))
         self.keeps_originals(EACH_MODE, 'mkdir -p "$(readlink state)"; echo new >state/admin')
 
+    @unittest.skipIf(LANDLOCK_VERSION < 3, "it needs Landlock")
+    def test_error_says_why_the_drill_gave_up_mounts(self):
+        os.symlink(self.secret.parent, self.estate.path("secrets"))
+        for machine in one_of(WITH_MOUNTS):
+            result = self.start(machine, f"touch {self.user}/log new; ln new secrets/new; carol", "drill")
+            self.assertIn("because the command needs a rename or hard link", result.data)
+
 
 def fill(directory, count):
     os.mkdir(directory)
