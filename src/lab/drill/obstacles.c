@@ -263,6 +263,30 @@ struct obstacles obstacles_find(const struct setup *setup, size_t number)
 	return found;
 }
 
+static bool has_crossed_mounts(const struct drill_trial *trial)
+{
+	for (size_t i = 0; i < trial->n_runs; i++) {
+		if (trial->runs[i].status != 0 && reports_cross_device(trial->runs[i].output))
+			return true;
+	}
+	return false;
+}
+
+void obstacles_check_trials(const struct setup *setup, const struct drill *drill)
+{
+	for (size_t i = 0; i < drill->n_trials && setup->isolation->has_mounts; i++) {
+		if (!has_crossed_mounts(&drill->trials[i]))
+			continue;
+		setup->request->warn(setup->request->warn_context,
+		    pool_format(setup->pool,
+			"The trial %s might have failed only because of the drill. The command "
+			"couldn't rename or hard-link a file from one of the drill's mounts to "
+			"another. Use 'mv', or create the file in its destination directory",
+			drill->trials[i].name));
+		return;
+	}
+}
+
 const char *obstacles_suggest(const struct setup *setup)
 {
 	const struct isolation *isolation = setup->isolation;

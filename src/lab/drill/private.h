@@ -273,6 +273,8 @@ struct obstacles {
 };
 /* Searches a trial's output for errors that the sandbox caused. */
 struct obstacles obstacles_find(const struct setup *setup, size_t number);
+/* Warns if a rename between the drill's mounts failed in one of the trials. */
+void obstacles_check_trials(const struct setup *setup, const struct drill *drill);
 /*
  * Returns general troubleshooting advice for a failure that the sandbox might have caused. Use this
  * if no specific error was recognized in the command's output.

@@ -246,6 +246,7 @@ int drill_run(const struct drill_request *request, struct drill *drill, struct b
 	if (rc == 0 && !request->only && !drill->has_stopped)
 		rc = repeat_trials(&setup, drill, err);
 	drop_unused_trials(request, drill);
+	obstacles_check_trials(&setup, drill);
 	drill->untraced_users = setup.passwords.untraced_users;
 	drill->locked_clusters = setup.passwords.locked_clusters;
 	drill_state_free(setup.baseline);

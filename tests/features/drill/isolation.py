@@ -559,6 +559,12 @@ class LinkTest(OutsideCase):
             result = self.start(machine, f"touch {self.user}/log new; ln new secrets/new; carol", "drill")
             self.assertIn("because the command needs a rename or hard link", result.data)
 
+    def test_rename_that_fails_only_in_a_trial_causes_a_warning(self):
+        os.symlink(self.secret.parent, self.estate.path("secrets"))
+        for machine in one_of(WITH_MOUNTS):
+            result = self.start(machine, "carol || ln script.sh secrets/retry", "drill", *ONE_TRIAL)
+            self.assertIn("user-create:1:throttled might have failed only because of the drill", result.stderr)
+
 
 def fill(directory, count):
     os.mkdir(directory)
