@@ -69,6 +69,8 @@ static int explain_status(struct setup *setup, const struct drill_run *run, stru
 
 	if (rc != 0)
 		return rc;
+	if (has_started && !is_strict_only)
+		obstacles_name_paths(setup);
 	error_raisef(err, ERR_RUN,
 	    "The command failed with exit status %d before any fault was injected. The drill can "
 	    "test only a command that normally succeeds.",

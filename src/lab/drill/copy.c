@@ -88,7 +88,7 @@ bool drill_copy_file(const char *from, const char *to, const struct stat *status
 	return sent >= 0;
 }
 
-static bool read_link(const char *path, char target[PATH_MAX])
+bool drill_read_link(const char *path, char target[PATH_MAX])
 {
 	const ssize_t len = readlink(path, target, PATH_MAX - 1);
 
@@ -100,14 +100,14 @@ bool drill_copy_link(const char *from, const char *to)
 {
 	char target[PATH_MAX];
 
-	return read_link(from, target) && symlink(target, to) == 0;
+	return drill_read_link(from, target) && symlink(target, to) == 0;
 }
 
 static bool copy_link(const struct copy *copy, const char *from, const char *to)
 {
 	char target[PATH_MAX], real[PATH_MAX];
 	struct bytes text = BYTES_INIT;
-	bool is_made = read_link(from, target);
+	bool is_made = drill_read_link(from, target);
 
 	/* The client's directory gets a new parent, so a link that leaves it must be absolute. */
 	if (copy->is_client && strstr(target, "..") && links_resolve(from, real))

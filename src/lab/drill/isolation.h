@@ -137,6 +137,7 @@ struct isolation {
 	struct drill_names special;  /* The sockets and named pipes among the user's files. */
 	struct user_link *links;
 	size_t n_links;
+	struct drill_names all_links; /* Includes the links that stay inside their directory. */
 	bool has_mounts;
 	/* A clause that says why 'has_mounts' is false, for use after "because". */
 	const char *why_no_mounts;
@@ -233,6 +234,8 @@ void links_expose(const struct setup *setup, const char *target);
  */
 void links_append_target(const struct setup *setup, size_t number, const char *link,
     const char *target, struct bytes *out);
+/* Adds the links that the trials rewrite to the uncopied paths, except links to the estate. */
+void links_list_rewritten(const struct setup *setup);
 
 /* mounts.c */
 
@@ -277,6 +280,8 @@ const char *template_file(const struct setup *setup, const char *path, char buff
  * sets errno.
  */
 MUST_CHECK bool drill_copy_file(const char *from, const char *to, const struct stat *status);
+/* Like readlink(2), but terminates the string. Returns false on failure. */
+MUST_CHECK bool drill_read_link(const char *path, char target[PATH_MAX]);
 /* Copies a symbolic link without changing its target. On failure, returns false and sets errno. */
 MUST_CHECK bool drill_copy_link(const char *from, const char *to);
 /* If both paths are directories, gives 'to' the permissions and times of 'from'. */

@@ -108,6 +108,16 @@ void links_expose(const struct setup *setup, const char *target)
 		obstacles_quote(setup->pool, target)));
 }
 
+/* Returns true if 'path' is in the user's estate or client configuration. */
+static bool is_in_estate(const struct isolation *isolation, const char *path)
+{
+	for (size_t i = 0; i < isolation->covers.count; i++) {
+		if (path_within(isolation->covers.items[i].real, path))
+			return true;
+	}
+	return false;
+}
+
 /*
  * Returns true if a link's target needs no private directory of its own. A mirror can be
  * incomplete, so the target of a link in the working directory gets one even if it is inside
@@ -119,10 +129,8 @@ static bool is_private(const struct setup *setup, const struct private_directori
 	const struct isolation *isolation = setup->isolation;
 	const bool is_nearby = path_within(isolation->directory, link->path) != NULL;
 
-	for (size_t i = 0; i < isolation->covers.count; i++) {
-		if (path_within(isolation->covers.items[i].real, link->target))
-			return true;
-	}
+	if (is_in_estate(isolation, link->target))
+		return true;
 	for (size_t i = 0; i < found->count; i++) {
 		const struct private_directory *other = &found->items[i];
 		const char *rest = path_within(
@@ -192,6 +200,8 @@ static void add_link(const struct setup *setup, const char *root, const char *pa
 	struct stat status;
 	bool is_directory;
 
+	*POOL_ADD(setup->pool, isolation->all_links.items, isolation->all_links.count) =
+	    pool_text(setup->pool, path);
 	if (!links_resolve(path, real) || path_within(root, real) || path_is_installed(real))
 		return;
 	link = (struct user_link){
@@ -284,4 +294,22 @@ void links_append_target(const struct setup *setup, size_t number, const char *l
 		bytes_append_text(out, target);
 	else if (!redirect_path(setup, number, real, out))
 		bytes_append_text(out, is_relative && !is_mounted ? real : target);
+}
+
+void links_list_rewritten(const struct setup *setup)
+{
+	struct isolation *isolation = setup->isolation;
+
+	for (size_t i = 0; i < isolation->all_links.count; i++) {
+		const char *path = isolation->all_links.items[i];
+		char link[PATH_MAX], target[PATH_MAX], real[PATH_MAX];
+		struct bytes text = BYTES_INIT;
+
+		if (!drill_read_link(template_file(setup, path, link), target) ||
+		    (links_resolve(path, real) && is_in_estate(isolation, real)))
+			continue;
+		links_append_target(setup, 0, link, target, &text);
+		if (strcmp(pool_take(setup->pool, &text), target) != 0)
+			drill_names_add(setup->pool, &isolation->uncopied, path);
+	}
 }

@@ -297,6 +297,7 @@ int mirror_build(const struct setup *setup, struct error *err)
 			rc = fill_ancestors(setup, others->items[i].path, &linked, err);
 	}
 	if (rc == 0) {
+		links_list_rewritten(setup);
 		report_ancestors(setup, &linked);
 		watch_begin_neighbors(setup);
 	}

@@ -307,3 +307,33 @@ const char *obstacles_suggest(const struct setup *setup)
 		    isolation->why_no_mounts);
 	return pool_take(setup->pool, &text);
 }
+
+static void warn_about(
+    const struct setup *setup, const char *introduction, const struct drill_names *paths)
+{
+	struct bytes text = BYTES_INIT;
+
+	if (paths->count == 0)
+		return;
+	bytes_append_text(&text, introduction);
+	drill_append_paths(paths, &text);
+	setup->request->warn(setup->request->warn_context, pool_take(setup->pool, &text));
+}
+
+void obstacles_name_paths(const struct setup *setup)
+{
+	const struct isolation *isolation = setup->isolation;
+	struct drill_names moved = {.count = 0};
+
+	for (size_t i = 0; i < isolation->others.count; i++) {
+		if (!directory_is_guarded(&isolation->others.items[i]))
+			drill_names_add(setup->pool, &moved, isolation->others.items[i].path);
+	}
+	warn_about(setup,
+	    "The command might have failed because hard-coded paths don't lead to the drill's "
+	    "copies of these paths: ",
+	    &moved);
+	warn_about(setup,
+	    "The command might have failed because the drill couldn't copy these paths exactly: ",
+	    &isolation->uncopied);
+}

@@ -280,6 +280,8 @@ void obstacles_check_trials(const struct setup *setup, const struct drill *drill
  * if no specific error was recognized in the command's output.
  */
 const char *obstacles_suggest(const struct setup *setup);
+/* After a failed baseline run, warns about the paths that differ inside the drill. */
+void obstacles_name_paths(const struct setup *setup);
 /* Returns the first line of untrusted text, shortened and escaped for use in a message. */
 const char *obstacles_quote(struct pool *pool, const char *line);
 

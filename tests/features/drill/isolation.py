@@ -565,6 +565,15 @@ class LinkTest(OutsideCase):
             result = self.start(machine, "carol || ln script.sh secrets/retry", "drill", *ONE_TRIAL)
             self.assertIn("user-create:1:throttled might have failed only because of the drill", result.stderr)
 
+    def test_rewritten_link_and_its_target_are_named(self):
+        link = self.estate.path("secrets")
+        os.symlink(self.secret.parent, link)
+        for machine in one_of(WITHOUT_MOUNTS):
+            self.assertEqual(self.uncopied(self.passes(machine, "carol")), [link])
+            result = self.start(machine, f"[ $(readlink secrets) = {self.secret.parent} ]; carol", "drill")
+            self.assertIn(f"copies of these paths: {self.outside}, {self.secret.parent}", result.stderr)
+            self.assertIn(f"these paths exactly: {link}", result.stderr)
+
 
 def fill(directory, count):
     os.mkdir(directory)

@@ -258,8 +258,8 @@ static void append_uncopied(const struct drill *drill, struct bytes *out)
 	    "copy these paths: ");
 	drill_append_paths(&drill->uncopied, out);
 	bytes_append_text(out,
-	    ". The command saw a symbolic link, a disconnected socket or pipe, or no file at all. "
-	    "The field 'uncopied-paths' in the JSON output lists every such path.");
+	    ". The command saw a new or rewritten symbolic link, a disconnected socket or pipe, or "
+	    "no file at all. The field 'uncopied-paths' in the JSON output lists every such path.");
 }
 
 void drill_append_caveat(const struct drill *drill, size_t index, struct bytes *out)
