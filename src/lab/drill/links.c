@@ -105,7 +105,7 @@ void links_expose(const struct setup *setup, const char *target)
 	    pool_format(setup->pool,
 		"A symbolic link leads to %s, which the drill can't copy. If the command writes "
 		"through that link, it changes your original files",
-		obstacles_quote(setup->pool, target)));
+		obstacles_quote_path(setup->pool, target)));
 }
 
 /* Returns true if 'path' is in the user's estate or client configuration. */
@@ -234,7 +234,7 @@ static void search(const struct setup *setup, const char *root, struct private_d
 			"the command writes through a symbolic link in the rest of the directory, "
 			"it "
 			"can change your original files",
-			obstacles_quote(setup->pool, root), LISTING_MAX));
+			obstacles_quote_path(setup->pool, root), LISTING_MAX));
 	for (size_t i = 0; i < tree.count; i++) {
 		if (S_ISLNK(tree.items[i].status.stx_mode))
 			add_link(setup, root, tree.items[i].path, found);

@@ -187,7 +187,7 @@ static void report_links(const struct mirror *mirror, const struct private_direc
 	bytes_append_format(&text,
 	    "The drill couldn't copy all of %s. The following paths are symbolic links to your "
 	    "original files, which the command might change: ",
-	    obstacles_quote(setup->pool, directory->path));
+	    obstacles_quote_path(setup->pool, directory->path));
 	drill_append_paths(&reachable, &text);
 	bytes_append_text(&text, ". To copy more files, increase --max-copy");
 	setup->request->warn(setup->request->warn_context, pool_take(setup->pool, &text));

@@ -45,12 +45,20 @@ const char *obstacles_quote(struct pool *pool, const char *line)
 	return pool_take(pool, &text);
 }
 
+const char *obstacles_quote_path(struct pool *pool, const char *path)
+{
+	struct bytes text = BYTES_INIT;
+
+	visible_append(&text, VISIBLE_LINE, path, strlen(path));
+	return pool_take(pool, &text);
+}
+
 /* Returns an explanation if the sandbox blocks writes to the path. Otherwise, returns NULL. */
 static const char *explain_path(const struct setup *setup, const char *path)
 {
 	const struct isolation *isolation = setup->isolation;
 	const struct private_directory *outer = directories_containing(&isolation->others, path);
-	const char *shown = obstacles_quote(setup->pool, path);
+	const char *shown = obstacles_quote_path(setup->pool, path);
 	const char *parent = pool_copy(setup->pool, path, file_directory_length(path));
 
 	/* The sandbox isn't to blame if the path is unwritable outside the sandbox too. */
@@ -62,7 +70,7 @@ static const char *explain_path(const struct setup *setup, const char *path)
 		    "The command couldn't write to %s. The drill made the directory %s read-only, "
 		    "because it couldn't create a private copy of that directory. Keep the file in "
 		    "the working directory instead.",
-		    shown, obstacles_quote(setup->pool, outer->path));
+		    shown, obstacles_quote_path(setup->pool, outer->path));
 	if (isolation->has_mounts)
 		return NULL;
 	if (isolation_guards(isolation, path))
@@ -85,7 +93,8 @@ static const char *explain_path(const struct setup *setup, const char *path)
 					 "Create the file in $TMPDIR or in the working directory "
 					 "instead.",
 					 shown,
-					 obstacles_quote(setup->pool, isolation->guarded.items[i]),
+					 obstacles_quote_path(
+					     setup->pool, isolation->guarded.items[i]),
 					 isolation->why_no_mounts);
 	}
 	return NULL;
@@ -170,7 +179,7 @@ static const char *explain_mount_error(const struct setup *setup, size_t number,
 		    "also be unable to rename directories that are outside the working directory. "
 		    "Use 'mv', or create the file in its destination directory.",
 		    obstacles_quote(setup->pool, line),
-		    obstacles_quote(setup->pool, setup->isolation->directory));
+		    obstacles_quote_path(setup->pool, setup->isolation->directory));
 	if (reports(line, "too large for defined data type", "EOVERFLOW"))
 		return pool_format(setup->pool,
 		    "A write failed with the message \"%s\". During the drill, the command can't "

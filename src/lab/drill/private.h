@@ -284,6 +284,8 @@ const char *obstacles_suggest(const struct setup *setup);
 void obstacles_name_paths(const struct setup *setup);
 /* Returns the first line of untrusted text, shortened and escaped for use in a message. */
 const char *obstacles_quote(struct pool *pool, const char *line);
+/* Returns a whole path, escaped for use in a message. */
+const char *obstacles_quote_path(struct pool *pool, const char *path);
 
 /* passwords.c */
 

@@ -198,7 +198,7 @@ static void add_change(
 	changes->has_estate |= is_estate_file(changes->setup, path);
 	if (changes->count++ < CHANGES_SHOWN)
 		bytes_append_format(&changes->text, "%s%s%s %s", changes->count > 1 ? "; " : "",
-		    before, obstacles_quote(changes->setup->pool, path), after);
+		    before, obstacles_quote_path(changes->setup->pool, path), after);
 }
 
 static void compare_file(

@@ -574,6 +574,13 @@ class LinkTest(OutsideCase):
             self.assertIn(f"copies of these paths: {self.outside}, {self.secret.parent}", result.stderr)
             self.assertIn(f"these paths exactly: {link}", result.stderr)
 
+    def test_warning_names_a_long_path_with_a_line_break_in_full(self):
+        target = self.outside / ("a" * 200) / "drop\nbox"
+        target.mkdir(parents=True)
+        target.chmod(0o1777)
+        os.symlink(target, self.estate.path("drop"))
+        self.assertRegex(self.start(["env"], "false", "drill").stderr, r"leads to \S+/a{200}/drop\S+box,")
+
 
 def fill(directory, count):
     os.mkdir(directory)
