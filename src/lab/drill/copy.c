@@ -96,11 +96,23 @@ bool drill_read_link(const char *path, char target[PATH_MAX])
 	return len > 0;
 }
 
+/* Creates the symbolic link 'to', with the times of the link 'from'. */
+static bool create_link(const char *from, const char *target, const char *to)
+{
+	struct stat status;
+
+	if (lstat(from, &status) != 0 || symlink(target, to) != 0)
+		return false;
+	(void)utimensat(
+	    AT_FDCWD, to, (struct timespec[]){status.st_atim, status.st_mtim}, AT_SYMLINK_NOFOLLOW);
+	return true;
+}
+
 bool drill_copy_link(const char *from, const char *to)
 {
 	char target[PATH_MAX];
 
-	return drill_read_link(from, target) && symlink(target, to) == 0;
+	return drill_read_link(from, target) && create_link(from, target, to);
 }
 
 static bool copy_link(const struct copy *copy, const char *from, const char *to)
@@ -116,7 +128,7 @@ static bool copy_link(const struct copy *copy, const char *from, const char *to)
 		links_append_target(copy->setup, *copy->trial, from, target, &text);
 	else
 		bytes_append_text(&text, target);
-	is_made = is_made && !bytes_failed(&text) && symlink(bytes_text(&text), to) == 0;
+	is_made = is_made && !bytes_failed(&text) && create_link(from, bytes_text(&text), to);
 	bytes_done(&text);
 	return is_made;
 }

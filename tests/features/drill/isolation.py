@@ -581,6 +581,12 @@ class LinkTest(OutsideCase):
         os.symlink(target, self.estate.path("drop"))
         self.assertRegex(self.start(["env"], "false", "drill").stderr, r"leads to \S+/a{200}/drop\S+box,")
 
+    def test_copied_links_keep_their_times(self):
+        for link in self.estate.path("old"), self.user + "/old":
+            os.symlink("missing", link)
+            os.utime(link, (0, 0), follow_symlinks=False)
+        self.keeps_originals(EACH_MODE, "[ $(find old ~/old -mtime +30 | wc -l) = 2 ]")
+
 
 def fill(directory, count):
     os.mkdir(directory)
