@@ -14,8 +14,8 @@
 
 #define REASON_MAX 600
 
-/* NOLINTNEXTLINE(readability-non-const-parameter): POOL_ADD changes count */
 bool reader_add_text(
+    /* NOLINTNEXTLINE(readability-non-const-parameter): POOL_ADD changes count */
     struct saved_inventory *saved, const char ***texts, size_t *count, const char *text)
 {
 	if (text_is_among(text, *texts, *count))
