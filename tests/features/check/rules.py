@@ -607,7 +607,7 @@ class Rules(Case):
     def test_two_hsms(self):
         self.on("hsm2m")
         self.listed("two-hsms")
-        self.repair(self.finds("two-hsms", "advice", says="If one HSM fails, clients can't use any keys"))
+        self.repair(self.finds("two-hsms", "advice", says="an application that restarts can't use any key"))
 
     def test_no_repair_exceeds_an_hsm_quota(self):
         for quota in "quota-hsms", "quota-hsms-per-cluster":
