@@ -234,7 +234,9 @@ class HostLimitationTest(Case):
 
     def test_a_wrong_signature_fails_only_its_key(self):
         self.become(Host("wrong-signature"))
-        self.assertEqual(self.run_runbook(status=1).count("the signature is not valid"), 1)
+        output = self.run_runbook(status=1)
+        self.assertEqual(output.count("couldn't be verified. The migrated key signed a test message"), 1)
+        self.assertRegex(output, r"These migrated keys couldn't be verified\.\n +0x.*the signature is not valid.*\n\S")
         self.assertCountEqual([self.proofs()[label] for label in ("wallet", "pair")], ["", "public key and signature"])
 
     def test_client_version_must_support_the_planned_keys(self):
