@@ -49,6 +49,7 @@ from .wrapping import OAEP, check_wrappable, describe_transport_key
 
 EARLIER_PROOFS = {SECOND_IMPORT: EARLIER_SECOND_IMPORT}
 IMPORTED = "imported"  # A saved record of the KMS keys that have received their material.
+NEW_KEY_ARN = "NEW-KEY-ARN"  # In a dry run, this stands for the ARN of every KMS key that would be created.
 FOREIGN_KEY = "This directory didn't create the KMS key, so someone else may control it."
 
 
@@ -157,7 +158,7 @@ class Route(CopyingRoute):
             self._fail_unusable_import(row, state)
 
     def _succeed(self, row: Row, detail: str = "") -> None:
-        if not self.ledger.owns(row.new_reference):
+        if row.new_reference != NEW_KEY_ARN and not self.ledger.owns(row.new_reference):
             detail = f"{FOREIGN_KEY} {detail}".strip()
             self.report.note("These keys were already in AWS KMS. This directory didn't create their KMS keys, so "
                              "someone else may control them. Check each key policy before you use the key. To import "
@@ -224,7 +225,7 @@ class Route(CopyingRoute):
         return dataclasses.replace(kms_key, state="Enabled")
 
     def _record_import(self, kms_key: KmsKey) -> None:
-        if kms_key.arn not in self._imported:
+        if kms_key.arn != NEW_KEY_ARN and kms_key.arn not in self._imported:
             self._imported.add(kms_key.arn)
             self.progress.append(IMPORTED, kms_key.arn)
 
@@ -245,7 +246,7 @@ class Route(CopyingRoute):
         only_if = self.source.account(key.owner).key_is_unchanged(key, key_item(key.reference))
         # A throttled request creates no key. After any other error, the next run looks for the key first.
         response = self.waiter.retry(lambda: self.aws.change(self._region, *words, only_if=only_if), is_throttled)
-        arn = read_kms_key(response).arn if response is not None else "NEW-KEY-ARN"
+        arn = read_kms_key(response).arn if response is not None else NEW_KEY_ARN
         return KmsKey(arn, "PendingImport", planned.kms_spec, planned.kms_usage)
 
     def _change_kms(self, key: Key, kms_key: KmsKey, *words: str) -> Json | None:

@@ -124,6 +124,7 @@ class DryRunTest(SmallEstate):
             output = self.migrate("--dry-run").stdout
             self.assertEqual(self.everything(), before)
             self.assertNotIn(PASSWORD[:-1], output)
+            self.assertNotIn("--repair", output)
             for command in commands:
                 self.assertIn(command, output)
 
