@@ -200,7 +200,8 @@ class Predictions(ChangeCase):
         # In the Python modules, the service and the operation are separate strings, so join them.
         called = actions_in(re.sub(r'",\s+"', " ", "\n".join(lines)))
         self.assertLessEqual({"iam:SimulatePrincipalPolicy", "kms:DescribeKey", "cloudhsm:DeleteHsm"}, called)
-        self.assertLessEqual(called, planned)
+        # The runbook never changes a key policy. It only advises the operator to do so.
+        self.assertLessEqual(called - {"kms:PutKeyPolicy"}, planned)
 
     def test_a_label_that_is_not_utf_8(self):
         self.start()
