@@ -21,9 +21,7 @@ if not is_sanitized
     depends: [programs, beside, requests, pkcs11_module, traced_module, tracer], env: bench_env + tracer_env, timeout: 300)
   benchmark('shared', python, args: files('shared.py'), depends: [programs, beside, requests, delay, pkcs11_module],
     env: bench_env + {'LOCALHSM_TEST_DELAY': delay.full_path()}, timeout: 900)
-endif
-if not is_sanitized
-  benchmark('risks', python, args: files('risks.py'), depends: [programs, beside, pkcs11_module],
+  benchmark('risks', python, args: files('risks.py'), depends: [programs, beside, requests, pkcs11_module],
     env: bench_env, timeout: 300)
 endif
 benchmark('endpoint', python, args: files('endpoint.py'), depends: [programs, beside, requests, pkcs11_module],
