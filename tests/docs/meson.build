@@ -3,7 +3,7 @@
 
 foreach page, not_run : {
   'docs/check': 0,
-  'docs/ci': 2,
+  'docs/ci': 3,
   'docs/classic': 0,
   'docs/clusters': 0,
   'docs/concepts': 1,
@@ -22,7 +22,7 @@ foreach page, not_run : {
   'docs/upgrading': 0,
   'docs/verify': 0,
   'docs/performance': 0,
-  'docs/run': 1,
+  'docs/run': 2,
   'docs/runbook': 1,
   'docs/sdk3': 0,
   'docs/sessions': 0,
