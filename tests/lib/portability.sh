@@ -1,0 +1,38 @@
+# shellcheck shell=sh disable=SC2034
+# Shared functions for the steps in tests/portability, which source this file.
+#
+# A step's only argument is a work directory, in which it keeps its downloads and builds for the next run. This file
+# creates that directory, and sets $work to its path and $tree to the top of the source tree. A step that can't run on
+# this machine calls skip.
+
+if [ $# -ne 1 ]; then
+	echo "usage: $0 WORK_DIRECTORY" >&2
+	exit 2
+fi
+tree=$(CDPATH='' cd -- "$(dirname -- "$0")/../.." && pwd)
+work=$(realpath -m -- "$1")
+mkdir -p "$work"
+
+# skip REASON: ends the step with the exit status of a skipped test.
+skip() {
+	echo "$*"
+	exit 77
+}
+
+# need PROGRAM...: skips the step unless all of these programs are installed.
+need() {
+	for program; do
+		command -v "$program" >/dev/null || skip "$program is not installed"
+	done
+}
+
+# from_conda DIRECTORY ARGUMENT...: installs packages from conda-forge in DIRECTORY, unless an earlier run installed
+# them with the same arguments.
+from_conda() (
+	prefix=$1
+	shift
+	! grep -sqxF -- "$*" "$prefix/conda-arguments" || return 0
+	rm -rf "$prefix"
+	micromamba create --quiet --yes --prefix "$prefix" --override-channels --channel conda-forge "$@" &&
+		echo "$*" >"$prefix/conda-arguments"
+)
