@@ -48,14 +48,21 @@ int environment_remove(const char *const *patterns, size_t count, struct error *
 
 const struct run_variables environment_variables = {getenv, environment_set, environment_remove};
 
-int environment_put_programs_first(const struct scratch *scratch, struct error *err)
+int environment_find_programs(char directory[PATH_MAX], struct error *err)
 {
-	char directory[PATH_MAX];
-
 	if (!host_program_directory(directory))
 		return error_raisef(err, ERR_RUN,
 		    "Cannot find the directory that contains the localhsm "
 		    "executable: %s",
 		    strerror(errno));
-	return run_put_programs_first(&environment_variables, scratch, directory, err);
+	return 0;
+}
+
+int environment_put_programs_first(const struct scratch *scratch, struct error *err)
+{
+	char directory[PATH_MAX];
+	const int rc = environment_find_programs(directory, err);
+
+	return rc == 0 ? run_put_programs_first(&environment_variables, scratch, directory, err)
+		       : rc;
 }

@@ -8,6 +8,7 @@
 #include "base/attributes.h"
 #include "lab/run.h"
 
+#include <limits.h>
 #include <stddef.h>
 
 struct error;
@@ -16,6 +17,8 @@ struct scratch;
 MUST_CHECK int environment_set(const char *name, const char *value, struct error *err);
 /* Removes the variables whose names match one of the shell patterns. */
 MUST_CHECK int environment_remove(const char *const *patterns, size_t count, struct error *err);
+/* Finds the directory of the running executable. Fails with ERR_RUN. */
+MUST_CHECK int environment_find_programs(char directory[PATH_MAX], struct error *err);
 /*
  * Calls run_put_programs_first() with the directory of the running executable, so that localhsm's
  * programs come first on PATH.

@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/files.h"
 #include "base/guess.h"
 #include "base/trial.h"
 #include "cli/args.h"
@@ -365,10 +366,13 @@ static int prepare(struct run *run, struct error *err)
 
 static int redirect_aws(const struct run *run, uint16_t port, struct error *err)
 {
+	char programs[PATH_MAX];
 	const struct run_redirection request = {port, args_has(run->args, OPT_NETWORK),
-	    run->aws.region, run->aws.output, aws_settings_each_line};
+	    run->aws.region, run->aws.output, aws_settings_each_line, programs};
+	const int rc = environment_find_programs(programs, err);
 
-	return run_redirect_aws(&environment_variables, &run->scratch, &request, err);
+	return rc == 0 ? run_redirect_aws(&environment_variables, &run->scratch, &request, err)
+		       : rc;
 }
 
 /*
@@ -423,6 +427,8 @@ static void summarize(struct run *run)
 	struct error failure = ERROR_INIT;
 	int rc;
 
+	if (file_exists_in(run->scratch.path, AWS_SUBSTITUTE_MARKER))
+		context_warn(run->context, AWS_SUBSTITUTE_NOTICE);
 	for (enum risk risk = 0; risk < RISK_COUNT; risk++)
 		summary.is_turned_off[risk] = is_turned_off(run->args, risk);
 	rc = run_summarize_diagnostics(&run->scratch, &summary, &failure);
@@ -522,6 +528,10 @@ const struct command command_run = {
 	"your own endpoint for services that localhsm doesn't simulate, set AWS_ENDPOINT_URL and "
 	"specify --network. For a list of all the environment variables, see "
 	"localhsm-environment(7).\n\n"
+	"If the AWS CLI is not installed, 'localhsm run' supplies a substitute 'aws' command. The "
+	"substitute forwards 'aws cloudhsmv2', 'aws cloudhsm', and 'aws kms' to the localhsm "
+	"commands of the same names, and fails with status 252 for any other service. If your "
+	"command used the substitute, 'localhsm run' says so once, at the end.\n\n"
 	"If the command fails, 'localhsm run' summarizes the errors that the PKCS #11, JCE, and "
 	"OpenSSL libraries returned. For each distinct error, the summary shows the number of "
 	"occurrences, the cause, and the fix. The summary also has notes about likely mistakes, "

@@ -362,7 +362,7 @@ struct drill_request {
 	 */
 	const struct bytes *places;
 	const struct ports *ports;
-	/* Receives the warnings about unprotected files, before the command's first run. */
+	/* Receives warnings, such as those about unprotected files before the first run. */
 	void (*warn)(void *context, const char *text);
 	void *warn_context;
 	bool has_network; /* True if the tested command can reach the user's network. */

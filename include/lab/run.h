@@ -62,7 +62,19 @@ struct run_redirection {
 	/* The Region and output format of the selected AWS profile. 'output' may be NULL. */
 	const char *region, *output;
 	aws_each_line_fn *each_profile_line;
+	const char *programs; /* The directory that contains the localhsm program. */
 };
+
+/*
+ * If the command calls 'aws' and the AWS CLI isn't installed, a substitute handles the call and
+ * this file is created. The file is in the trial's directory during a drill, and otherwise in the
+ * workspace. The owner of that directory prints the notice, once, after the command has ended.
+ */
+#define AWS_SUBSTITUTE_MARKER "aws-substitute-used"
+#define AWS_SUBSTITUTE_NOTICE                                                                      \
+	"The AWS CLI is not on PATH, so localhsm supplied a substitute 'aws' command, which "      \
+	"supports only cloudhsmv2, cloudhsm, and kms. To run your command on AWS, install the "    \
+	"AWS CLI"
 
 /*
  * Returns the user's own AWS_ENDPOINT_URL. Returns NULL if the variable is unset, or if it was set

@@ -74,6 +74,7 @@ feature_tests = {
   'rehearsal/journal': [],
   'rehearsal/report': ['long'],
   'rehearsal/verdict': ['long'],
+  'run/aws_substitute': [],
   'run/command': [],
   'run/isolation': [],
   'secrets/exposure': [],

@@ -13,6 +13,7 @@
 
 #include "base/files.h"
 #include "base/ports.h"
+#include "lab/run.h"
 #include "localhsm/estate.h"
 
 #include <errno.h>
@@ -245,6 +246,8 @@ int drill_run(const struct drill_request *request, struct drill *drill, struct b
 		rc = run_round(&setup, drill, 0, err);
 	if (rc == 0 && !request->only && !drill->has_stopped)
 		rc = repeat_trials(&setup, drill, err);
+	if (file_exists_in(request->workspace, AWS_SUBSTITUTE_MARKER))
+		request->warn(request->warn_context, AWS_SUBSTITUTE_NOTICE);
 	drop_unused_trials(request, drill);
 	obstacles_check_trials(&setup, drill);
 	drill->untraced_users = setup.passwords.untraced_users;

@@ -9,6 +9,7 @@
 #include "base/scratch.h"
 #include "base/time.h"
 #include "lab/drill/isolation.h"
+#include "lab/run.h"
 #include "localhsm/estate.h"
 
 #include <assert.h>
@@ -327,6 +328,15 @@ static const char *result_path(const struct setup *setup, size_t number, char pa
 	return path;
 }
 
+/* Moves the trial's AWS_SUBSTITUTE_MARKER, if any, to the workspace, where drill_run() finds it. */
+static void keep_substitute_marker(const struct setup *setup, size_t number)
+{
+	char from[PATH_MAX], to[PATH_MAX];
+
+	(void)snprintf(to, sizeof(to), "%s/" AWS_SUBSTITUTE_MARKER, setup->request->workspace);
+	(void)rename(trial_path(setup, number, AWS_SUBSTITUTE_MARKER, from), to);
+}
+
 void trial_run_in_worker(const struct setup *setup, size_t number, struct drill_trial *trial)
 {
 	struct error err = ERROR_INIT;
@@ -334,6 +344,7 @@ void trial_run_in_worker(const struct setup *setup, size_t number, struct drill_
 	char path[PATH_MAX];
 	const int rc = execute_trial(setup, number, trial, &err);
 
+	keep_substitute_marker(setup, number);
 	/*
 	 * Delete the trial's directory. Keep the directory of a baseline run, for which
 	 * 'trial->name' is NULL, because the parent process reads it later.

@@ -1,7 +1,8 @@
 /*
  * Redirects the AWS CLI and SDKs to the local endpoint. Recent clients read AWS_ENDPOINT_URL. Older
  * versions of the AWS CLI and boto3 ignore that variable, so we also provide an endpoint table in
- * AWS_DATA_PATH. A wrapper script overrides any --endpoint-url option.
+ * AWS_DATA_PATH. A wrapper script overrides any --endpoint-url option, and runs a substitute if
+ * the AWS CLI isn't installed.
  *
  * The Region is set in the default profile, because an environment variable could override the
  * Region that a script selects.
@@ -9,9 +10,12 @@
 #include "lab/run.h"
 
 #include "base/bytes.h"
+#include "base/descriptor.h"
 #include "base/error.h"
 #include "base/files.h"
 #include "base/quoted.h"
+#include "base/sandbox.h"
+#include "base/trial.h"
 #include "lab/run/aws-profiles.h"
 #include "lab/run/search-path.h"
 #include "lab/workspace.h"
@@ -22,10 +26,12 @@
 #include <string.h>
 #include <strings.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #define CONFIG_FILE "aws-config"
 #define CREDENTIALS_FILE "aws-credentials"
 #define DATA_DIRECTORY "aws-data"
+#define SUBSTITUTE_DIRECTORY "aws-substitute"
 #define PRIVATE_FILE (S_IRUSR | S_IWUSR)
 
 /*
@@ -39,8 +45,8 @@ static const char *const hidden[] = {"AWS_*ACCESS_KEY*", "AWS_SECRET_KEY", "AWS_
     "AWS_*_ENDPOINT", "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "AWS_CSM_*", "AMAZON_*_KEY*",
     "AMAZON_SESSION_TOKEN", "EC2_ACCESS_KEY", "EC2_SECRET_KEY", "BOTO_PATH"};
 
-/* The build embeds the contents of aws-wrapper.sh in this string. */
-extern const char aws_wrapper_sh[];
+/* The build embeds the contents of aws-substitute.sh and aws-wrapper.sh in these strings. */
+extern const char aws_substitute_sh[], aws_wrapper_sh[];
 
 /*
  * Holds the settings that point the AWS CLI and SDKs at localhsm. 'wrapper' is the text of a script
@@ -117,6 +123,13 @@ static int write_endpoint_table(const struct redirection *to, struct error *err)
 	    workspace_path(to->scratch, DATA_DIRECTORY, path), ':', NULL, err);
 }
 
+static void append_assignment(struct bytes *script, const char *name, const char *value)
+{
+	bytes_append_format(script, "%s=", name);
+	quoted_append_word(script, value);
+	bytes_append_char(script, '\n');
+}
+
 static int set_variables(struct redirection *to, struct error *err)
 {
 	char config[PATH_MAX], credentials[PATH_MAX];
@@ -142,9 +155,8 @@ static int set_variables(struct redirection *to, struct error *err)
 
 	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(variables); i++) {
 		rc = to->variables->set(variables[i][0], variables[i][1], err);
-		bytes_append_format(&to->wrapper, "export %s=", variables[i][0]);
-		quoted_append_word(&to->wrapper, variables[i][1]);
-		bytes_append_char(&to->wrapper, '\n');
+		bytes_append_text(&to->wrapper, "export ");
+		append_assignment(&to->wrapper, variables[i][0], variables[i][1]);
 	}
 	return rc;
 }
@@ -177,9 +189,43 @@ static int bypass_proxies(const struct run_variables *variables, struct error *e
 	return rc;
 }
 
+/* Creates a directory that contains the substitute for the AWS CLI, and a link to localhsm. */
+static int write_substitute(const struct redirection *to, struct error *err)
+{
+	static const char link[] = SUBSTITUTE_DIRECTORY "/localhsm";
+	struct bytes script = BYTES_INIT;
+	char *program = path_join(to->request->programs, "localhsm");
+	int rc = program ? workspace_add_directory(to->scratch, SUBSTITUTE_DIRECTORY, err)
+			 : error_raise(err, ERR_MEMORY);
+
+	if (program && rc == 0 &&
+	    symlinkat(program, descriptor_fd(to->scratch->directory), link) != 0)
+		rc = workspace_raise_write_error(to->scratch, link, err);
+	free(program);
+	if (rc != 0)
+		return rc;
+	bytes_append_text(&script, aws_substitute_sh);
+	return workspace_write(to->scratch, SUBSTITUTE_DIRECTORY "/aws", &script, S_IRWXU, err);
+}
+
+static int write_wrapper(struct redirection *to, struct error *err)
+{
+	const char *trial = sandbox_variable(TRIAL_DIRECTORY);
+	char path[PATH_MAX];
+
+	append_assignment(
+	    &to->wrapper, "substitute", workspace_path(to->scratch, SUBSTITUTE_DIRECTORY, path));
+	if (trial)
+		(void)snprintf(path, sizeof(path), "%s" AWS_SUBSTITUTE_MARKER, trial);
+	else
+		(void)workspace_path(to->scratch, AWS_SUBSTITUTE_MARKER, path);
+	append_assignment(&to->wrapper, "marker", path);
+	bytes_append_text(&to->wrapper, aws_wrapper_sh);
+	return workspace_write(to->scratch, PROGRAMS_DIRECTORY "/aws", &to->wrapper, S_IRWXU, err);
+}
+
 static int redirect(struct redirection *to, struct error *err)
 {
-	char aws[PATH_MAX];
 	int rc = write_profiles(to, err);
 
 	bytes_append_text(&to->wrapper, "#!/bin/sh\n"
@@ -192,14 +238,9 @@ static int redirect(struct redirection *to, struct error *err)
 		rc = write_endpoint_table(to, err);
 	if (rc == 0)
 		rc = bypass_proxies(to->variables, err);
-	/*
-	 * Create the 'aws' wrapper script only if the AWS CLI is installed. Otherwise, scripts that
-	 * check for the AWS CLI would wrongly find it.
-	 */
-	if (rc != 0 || !path_search(to->variables->get("PATH"), "aws", aws))
-		return rc;
-	bytes_append_text(&to->wrapper, aws_wrapper_sh);
-	return workspace_write(to->scratch, PROGRAMS_DIRECTORY "/aws", &to->wrapper, S_IRWXU, err);
+	if (rc == 0)
+		rc = write_substitute(to, err);
+	return rc == 0 ? write_wrapper(to, err) : rc;
 }
 
 const char *run_users_endpoint(const struct run_variables *variables)

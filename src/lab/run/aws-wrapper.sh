@@ -1,21 +1,25 @@
 # Wraps the AWS CLI so that it always calls the local endpoint. 'localhsm run' prepends lines that
-# export its variables, and installs the result as 'aws' at the front of PATH.
-# shellcheck shell=sh
+# export its variables and set $substitute and $marker, and installs the result as 'aws' at the front of PATH.
+# shellcheck shell=sh disable=SC2154
 # Remove all wrappers from PATH, because a version manager's 'aws' shim searches PATH again.
 # shellcheck disable=SC2123
-rest=$PATH: PATH=
+rest=$PATH: PATH='' is_installed=''
 while [ -n "$rest" ]; do
-	case ${rest%%:*} in
-	*/localhsm-run-??????/bin) ;;
-	*) PATH=${PATH:+$PATH:}${rest%%:*} ;;
-	esac
-	rest=${rest#*:}
+	directory=${rest%%:*} rest=${rest#*:}
+	case $directory in */localhsm-run-??????/bin) continue ;; esac
+	PATH=${PATH:+$PATH:}${directory:-.}
+	if [ -f "${directory:-.}/aws" ] && [ -x "${directory:-.}/aws" ]; then is_installed=1; fi
 done
+# Decide on every call, so that the substitute never hides an AWS CLI that the command installs or adds to PATH.
+if [ -z "$is_installed" ]; then
+	PATH=$substitute
+	true 2>/dev/null >>"$marker"
+fi
 # Find the service name, which is the first argument that isn't an option or an option's value.
 url=$AWS_ENDPOINT_URL is_value=
 for word; do
 	case $is_value:$word in
-	1:* | :--*=* | :--debug | :--no-* | :--cli-auto-prompt) is_value= ;;
+	1:* | :--*=* | :--d* | :--no-* | :--cli-a*) is_value= ;;
 	:--*) is_value=1 ;;
 	:kms | :cloudhsm | :cloudhsmv2 | :sts) url=$AWS_ENDPOINT_URL_KMS && break ;;
 	*) break ;;

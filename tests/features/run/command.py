@@ -114,8 +114,8 @@ class CommandTest(RunTest):
         os.symlink("/bin/true", os.path.join(other, "tool"))
         os.symlink("/bin/false", self.lab.program("tool"))
         self.addCleanup(os.remove, self.lab.program("tool"))
-        found = self.script(f'for name in {" ".join(PROGRAMS)} tool; do /bin/readlink "$(command -v $name)"; done\n'
-                            "! command -v aws", env={"PATH": other})
+        found = self.script(f'for name in {" ".join(PROGRAMS)} tool; do /bin/readlink "$(command -v $name)"; done',
+                            env={"PATH": other})
         self.assertEqual([*map(self.lab.program, PROGRAMS), "/bin/true"], found.splitlines())
 
 
