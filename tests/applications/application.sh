@@ -36,6 +36,7 @@ ec_pair() {
 
 # Writes an OpenSSL configuration that loads the libp11 engine, and points OPENSSL_CONF at it.
 openssl_config() {
+	"$applications/../lib/bin/need-package" libengine-pkcs11-openssl
 	export OPENSSL_CONF=$PWD/openssl.cnf
 	cat >openssl.cnf <<-END
 		openssl_conf = o

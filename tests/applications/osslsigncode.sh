@@ -3,10 +3,6 @@
 # shellcheck source=tests/applications/application.sh
 . "$(dirname -- "$0")/application.sh"
 
-if ! command -v osslsigncode >/dev/null; then
-	echo 'osslsigncode is not installed.' >&2
-	exit 77
-fi
 rsa_pair web 0x01
 openssl_config
 openssl req -new -x509 -days 30 -engine pkcs11 -keyform engine -key 'pkcs11:token=hsm1;object=web;type=private' \

@@ -49,6 +49,8 @@ REGION_OF_CALL = "kms create-key --query KeyMetadata.Arn --output text | cut -d:
 # This script replaces the aws program, and prints its arguments.
 ECHO = '#!/bin/sh\nprintf "[%s]" "$@"\n'
 
+needs_aws_cli = unittest.skipUnless(os.path.exists("/usr/bin/aws"), "it needs Debian's AWS CLI")
+
 
 class ClientsTest(EndpointTest):
     def setUp(self):
@@ -79,6 +81,7 @@ class ClientsTest(EndpointTest):
             self.assertEqual(region + "\n", self.script(f"localhsm {REGION_OF_CALL}", **variables).stdout)
         self.assertIn("\ncli_pager = \n", self.script('cat "$AWS_CONFIG_FILE"').stdout)
 
+    @needs_aws_cli
     def test_a_script_chooses_its_own_region(self):
         done = self.script(f"""AWS_DEFAULT_REGION=sa-east-1 localhsm {REGION_OF_CALL}
             AWS_PROFILE=prod localhsm {REGION_OF_CALL}
@@ -105,6 +108,7 @@ class ClientsTest(EndpointTest):
                                  AWS_REGION="us-east-1").stdout.splitlines()
         self.assertEqual([["test"] * 4, [url]], json.loads(found))
 
+    @needs_aws_cli
     def test_old_aws_cli_is_redirected_by_name_and_by_path(self):
         done = self.script("/usr/bin/aws sts get-caller-identity --query Account\n"
                            f"/usr/bin/aws --profile prod {REGION_OF_CALL}\n"

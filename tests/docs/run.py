@@ -19,6 +19,7 @@ import tempfile
 import lab
 import markdown
 import sanitizers
+import unavailable
 
 SKIPPED = 77
 END = "== end of "
@@ -75,6 +76,7 @@ def run(shell, text):
             os.mkdir(folder)
         for program in lab.built("LOCALHSM_TEST_PROGRAMS", "{}"):
             shutil.copy2(program, programs)
+        shutil.copy2(unavailable.NEED_PACKAGE, programs)
         # `localhsm run` looks for the libraries next to the programs, as in an installation.
         os.mkdir(os.path.join(top, "lib"))
         for library in filter(None, map(os.environ.get, LIBRARY_VARIABLES)):
@@ -86,7 +88,7 @@ def run(shell, text):
         typed = os.path.join(top, "typed")
         with open(typed, "w", encoding="utf-8") as file:
             file.write(text)
-        environment = sanitizers.inherited()
+        environment = sanitizers.inherited() | unavailable.inherited()
         environment |= {"PATH": f"{programs}:{os.environ['PATH']}", "LC_ALL": "C.UTF-8"}
         environment |= {"HOME": home, "TMPDIR": scratch}
         environment |= openssl_directories(top)

@@ -7,6 +7,7 @@ import subprocess
 
 import der
 import lab
+import unavailable
 
 MODULES = ("/usr/lib/softhsm/libsofthsm2.so", "/usr/lib/*/softhsm/libsofthsm2.so",
            "/usr/lib64/pkcs11/libsofthsm2.so", "/usr/lib64/softhsm/libsofthsm2.so",
@@ -41,6 +42,7 @@ def as_hex(data):
 
 def softhsm_module():
     """Returns the path of SoftHSM's PKCS #11 library."""
+    unavailable.need_package("softhsm2")
     modules = [path for pattern in MODULES for path in glob.glob(pattern)]
     if not modules:
         raise FileNotFoundError(f"SoftHSM was not found. Searched: {', '.join(MODULES)}")

@@ -1,7 +1,8 @@
 # These tests check the JCE provider's results against BouncyCastle and the JDK's providers.
 
 bouncy_castle = ['/usr/share/java/bcprov.jar', '/usr/share/java/bcpkix.jar', '/usr/share/java/bcutil.jar']
-tests_java = has_java and import('fs').exists(bouncy_castle[1])
+# BouncyCastle has had bcutil.jar since version 1.69.
+tests_java = has_java and import('fs').exists(bouncy_castle[1]) and import('fs').exists(bouncy_castle[2])
 if not tests_java
   test('java/jce', bash, args: ['-c', 'echo it needs a JDK and BouncyCastle; exit 77'], suite: 'applications')
   subdir_done()

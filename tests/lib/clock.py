@@ -8,12 +8,15 @@ import os
 import sysconfig
 import uuid
 
+import unavailable
+
 
 def library():
     """Returns the path of libfaketime.
 
     This doesn't ask the faketime program, which fails if an earlier process with the same PID left a semaphore behind.
     """
+    unavailable.need_package("faketime")
     folders = (f"/usr/lib/{sysconfig.get_config_var('MULTIARCH')}", "/usr/lib*", "/usr/local/lib")
     found = [path for folder in folders for path in glob.glob(f"{folder}/faketime/libfaketime.so.1")]
     assert found, "libfaketime is missing: run `sh scripts/deps test`"

@@ -24,6 +24,7 @@ import unittest
 import recipe_cache
 import sanitizers
 import sharing
+import unavailable
 
 BUILD = os.path.realpath(os.path.join(os.path.dirname(os.path.abspath(__file__)),
                                       os.pardir, os.pardir, "build"))
@@ -265,6 +266,7 @@ class Estate:
             "AWS_CONFIG_FILE": os.devnull,
             "AWS_SHARED_CREDENTIALS_FILE": os.devnull,
             **sanitizers.inherited(),
+            **unavailable.inherited(),
         }
         for variables in more:
             env.update(variables)

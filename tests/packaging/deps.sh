@@ -13,18 +13,19 @@ tool() {
 	chmod +x "$lab/bin/$1"
 }
 
-# says STATUS TEXT: checks that `scripts/deps build` exits with STATUS, and that its output contains TEXT.
+# says STATUS TEXT: checks that scripts/deps exits with STATUS for $groups, and that its messages contain TEXT.
+groups=(build)
 says() {
 	local status=0
-	PATH=$lab/bin sh "$tree/scripts/deps" build >"$lab/said" 2>&1 || status=$?
+	PATH=$lab/bin sh "$tree/scripts/deps" "${groups[@]}" >"$lab/out" 2>"$lab/said" || status=$?
 	if [ "$status" != "$1" ] || [[ $(<"$lab/said") != *"$2"* ]]; then
 		echo "FAILED: not status $1 and '$2', but $status and: $(cat "$lab/said")" >&2
 		exit 1
 	fi
 }
 
-for name in sh env sed sort head dirname; do
-	ln -s "$(command -v "$name")" "$lab/bin/"
+for name in sh env sed sort head dirname true; do
+	ln -s "$(type -P "$name")" "$lab/bin/"
 done
 for name in gcc ninja openssl; do
 	tool "$name"
@@ -37,7 +38,27 @@ tool pkg-config 'case $* in "--modversion libcrypto") echo 1.1.1n ;; "--modversi
 
 says 1 'too old: meson libssl-dev libsqlite3-dev'
 says 1 'libssl-dev is 1.1.1n, and has to be 3.0 or newer'
+
+# If scripts/deps can't install the packages, it prints the way forward.
+says 1 'Install the equivalent packages'
+says 1 'install the tarball'
+tool dnf 'exit 1'
+says 1 'sudo dnf install meson openssl-devel sqlite-devel'
+says 1 "Amazon Linux 2023 and RHEL 9 can't build localhsm"
+groups=(build static)
+says 1 'sqlite-devel clang-tools-extra cppcheck'
+says 1 "The dnf names of these packages aren't known: esbuild"
+groups=(build package)
+says 1 "can't build or install a Debian package"
+groups=(build)
+rm "$lab/bin/dnf"
 tool apt-get
+tool id 'echo 1000'
+says 1 'apt-get install --no-install-recommends meson libssl-dev libsqlite3-dev'
+tool sudo 'exit 1'
+says 1 'Ask an administrator'
+tool id 'echo 0'
+
 says 1 'meson is 0.55.3, and has to be '
 says 1 'libsqlite3-dev is 3.9.0, and has to be 3.37 or newer'
 rm "$lab/bin/ninja"
@@ -68,3 +89,73 @@ for status in 0 100; do
 		update-rc.d haproxy disable
 	END
 done
+
+# This apt-get logs its updates and installations, and rejects any request for a package in the file 'unavailable'.
+cat >"$lab/bin/apt-get" <<END
+#!/bin/sh
+[ "\$1" != indextargets ] || { echo 'Created-By: Packages'; exit; }
+for word; do
+	! grep -qxF -- "\$word" '$lab/unavailable' || exit 100
+done
+case \$2 in
+--simulate) echo "Inst \$word" ;;
+*) echo "\$2" >>'$lab/calls' ;;
+esac
+[ "\$2" != install ] || for word; do
+	[ ! -f "$lab/new/\$word" ] || $(type -P cp) "$lab/new/\$word" '$lab/bin'
+done
+END
+for name in cppcheck esbuild flake8 mypy shellcheck clang-format clang-tidy jq; do
+	cp "$lab/new/meson" "$lab/new/$name"
+done
+
+# An unavailable optional package doesn't stop the others from being installed, and is reported on standard output.
+groups=(demo static)
+printf '%s\n' esbuild mypy >"$lab/unavailable"
+says 0 'Installing: jq clang-format clang-tidy cppcheck flake8 shellcheck'
+diff - "$lab/out" <<-'END'
+	esbuild is missing or too old
+	mypy is missing or too old
+END
+
+# The next run has nothing to install, so it doesn't ask for root access.
+rm "$lab/calls"
+says 0 'which only some tests need, are unavailable: esbuild mypy'
+[ ! -e "$lab/calls" ]
+
+# An administrator is asked only for the available packages.
+rm "$lab/bin/flake8"
+tool id 'echo 1000'
+says 0 'Ask an administrator'
+grep -q 'apt-get install --no-install-recommends flake8$' "$lab/said"
+tool id 'echo 0'
+
+# An unavailable required package is still an error.
+rm "$lab/bin/jq"
+echo jq >>"$lab/unavailable"
+says 1 'These packages are missing or too old: jq'
+[ -x "$lab/bin/flake8" ]
+
+# An optional package that is too old counts as unavailable.
+groups=(test)
+rm "$lab/bin/apt-get"
+for name in jq python3; do
+	tool "$name"
+done
+tool node 'echo 12.22.9'
+tool javac 'echo javac 1.8.0_392 >&2'
+says 0 'default-jdk-headless is 1.8.0_392, and has to be 17 or newer'
+grep -qx 'nodejs is 12.22.9, and has to be 18 or newer' "$lab/out"
+
+# An old javac in PATH doesn't prevent packaging if the system has a newer JDK.
+groups=(--jdk)
+says 0 ''
+if compgen -G '/usr/lib/jvm/*-17-*/bin/javac' >/dev/null || compgen -G '/usr/lib/jvm/*-2?-*/bin/javac' >/dev/null; then
+	[ -x "$(<"$lab/out")/javac" ]
+	groups=(jar)
+	says 0 ''
+fi
+tool javac 'echo javac 21.0.1'
+groups=(--jdk)
+says 0 ''
+[ ! -s "$lab/out" ]

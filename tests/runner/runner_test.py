@@ -12,6 +12,7 @@ import unittest
 
 import packages
 import restrict_path
+import stub_packages
 import undeclared
 
 HERE = pathlib.Path(__file__).parent
@@ -21,7 +22,8 @@ DAEMON = """setsid -f sh -c 'trap "" TERM; sleep 900 & echo $$ $! "$(mktemp)"; w
 
 
 def supervise(script, **variables):
-    return subprocess.run([*SUPERVISE, script], env=os.environ | variables, capture_output=True, text=True, check=False)
+    environment = os.environ | {"LOCALHSM_TEST_STUBS": ""} | variables
+    return subprocess.run([*SUPERVISE, script], env=environment, capture_output=True, text=True, check=False)
 
 
 class SuperviseTest(unittest.TestCase):
@@ -114,6 +116,65 @@ class UndeclaredTest(unittest.TestCase):
     def test_harmless_lines_pass(self):
         text = '#!/bin/sh\n/usr/bin/openssl\n"$lab"/bin/curl\nimport json\nPATH=$PATH:/usr/sbin\nPATH=$lab/bin:$PATH'
         self.assertEqual([], list(undeclared.faults({"test": text}, self.provided)))
+
+
+class UnavailablePackageTest(unittest.TestCase):
+    """A test that uses an unavailable package is skipped, and no other test is affected."""
+
+    AWSCLI = "the package awscli is 1.22.34, and has to be 2.9 or newer"
+
+    @classmethod
+    def setUpClass(cls):
+        cls.top = pathlib.Path(tempfile.mkdtemp())
+        cls.addClassCleanup(shutil.rmtree, cls.top)
+        stub_packages.fill(cls.top / "stubs", ["awscli is 1.22.34, and has to be 2.9 or newer", "haproxy is missing"])
+
+    def supervise(self, script, **variables):
+        return supervise(script, LOCALHSM_TEST_STUBS=str(self.top / "stubs"), **variables)
+
+    def assertSkipped(self, reason, done):
+        self.assertEqual((77, reason), (done.returncode, done.stderr.splitlines()[-2]))
+
+    def test_each_use_of_the_package_skips_the_test(self):
+        for script in ("aws --version", "! aws 2>/dev/null", 'env -i PATH="$PATH" aws | cat',
+                       f"{sys.executable} -Bc 'import awscli.clidriver'", f"{HERE}/../lib/bin/need-package awscli"):
+            with self.subTest(script):
+                self.assertSkipped(self.AWSCLI, self.supervise(script))
+
+    def test_the_users_own_program_does_not_run(self):
+        (self.top / "aws").symlink_to(shutil.which("echo"))
+        done = self.supervise("aws ran", PATH=f"{self.top}:{os.environ['PATH']}")
+        self.assertSkipped(self.AWSCLI, done)
+        self.assertEqual("", done.stdout)
+
+    def test_a_test_does_not_wait_for_a_missing_server(self):
+        self.assertSkipped("the package haproxy is missing", self.supervise("haproxy & sleep 900"))
+
+    def test_other_tests_keep_their_results(self):
+        for status in 0, 1:
+            done = self.supervise(f"{HERE}/../lib/bin/need-package junit5 && exit {status}")
+            self.assertEqual(status, done.returncode)
+
+    def test_nothing_is_skipped_on_debian_12_and_13_or_in_ci(self):
+        for environment, system, version, must_run in (
+                ({}, "debian", "12", True), ({}, "debian", "13", True), ({"CI": "true"}, "ubuntu", "24.04", True),
+                ({}, "ubuntu", "24.04", False), ({"CI": ""}, "ubuntu", "22.04", False), ({}, "debian", "14", False)):
+            reason = stub_packages.why_all_tests_must_run(environment, {"ID": system, "VERSION_ID": version})
+            self.assertEqual(must_run, reason is not None, (environment, system, version))
+        done = subprocess.run([sys.executable, HERE / "stub_packages.py", self.top / "none"], input="zip is missing\n",
+                              env=os.environ | {"CI": "true"}, capture_output=True, text=True, check=False)
+        self.assertEqual(1, done.returncode)
+        self.assertIn("No test may be skipped here, because the variable CI is set", done.stderr)
+
+    def test_the_contents_of_each_optional_package_are_known(self):
+        def probes(*groups):
+            listed = subprocess.check_output(["sh", f"{packages.ROOT}/scripts/deps", "--list", *groups], text=True)
+            return {name: probe for name, *probe in map(str.split, listed.splitlines())}
+
+        required = {"check", "postgresql", *probes("build")}
+        for name, probe in probes("test", "postgres", "browser", "static").items():
+            if name not in required and name not in stub_packages.CONTENTS:
+                self.assertIn(name, probe, f"add the programs and modules of {name} to stub_packages.CONTENTS")
 
 
 class SummaryTest(unittest.TestCase):

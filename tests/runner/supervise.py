@@ -3,7 +3,8 @@
 usage: supervise.py COMMAND...
 
 Meson starts every test through this program. If LOCALHSM_TEST_PATH names a directory from restrict_path.py, that
-directory becomes the test's PATH, and the test fails if it calls one of the stubs there.
+directory becomes the test's PATH, and the test fails if it calls one of the stubs there. If
+LOCALHSM_TEST_STUBS names a directory from stub_packages.py, the test is skipped as soon as it uses one of those stubs.
 
 A test also fails if a sanitizer reports an error in any of its processes. The reports are written to files, because a
 test may ignore the exit status and output of a child or a daemon.
@@ -22,6 +23,7 @@ import sys
 import tempfile
 
 PR_SET_CHILD_SUBREAPER = 36
+SKIPPED = 77
 STOP_SIGNALS = {signal.SIGHUP, signal.SIGINT, signal.SIGTERM}
 SIGNALS = STOP_SIGNALS | {signal.SIGCHLD}
 # Python, nohup, or a shell's job control may have set these signals to be ignored. The test must start with their
@@ -66,16 +68,33 @@ def kill_descendants():
             os.waitpid(pid, 0)
 
 
+def skip_reasons():
+    """Returns the reasons that the stubs of unavailable packages have recorded."""
+    if not (stubs := os.environ.get("LOCALHSM_TEST_STUBS")):
+        return []
+    with open(stubs + ".calls", encoding="utf-8") as calls:
+        return sorted(set(calls.read().splitlines()))
+
+
 def wait_for(test):
-    """Waits for the test and returns its exit status as a shell would report it. Also reaps orphans that exit."""
-    while (number := signal.sigwait(SIGNALS)) not in STOP_SIGNALS:
+    """Waits for the test and returns its exit status as a shell would report it. Also reaps orphans that exit.
+
+    It stops waiting if the test uses an unavailable package, because the test might be waiting for a missing server.
+    """
+    while not skip_reasons():
+        received = signal.sigtimedwait(SIGNALS, 1)
+        if received and received.si_signo in STOP_SIGNALS:
+            return 128 + received.si_signo
         while ended := os.waitid(os.P_ALL, 0, os.WEXITED | os.WNOHANG):
             if ended.si_pid == test:
                 return ended.si_status + (0 if ended.si_code == os.CLD_EXITED else 128)
-    return 128 + number
+    return SKIPPED
 
 
 def run(command):
+    if stubs := os.environ.get("LOCALHSM_TEST_STUBS"):
+        for name in "PATH", "PYTHONPATH":
+            os.environ[name] = os.pathsep.join(filter(None, (stubs, os.environ.get(name))))
     test = os.posix_spawnp(command[0], command, os.environ, setsigmask=(), setsigdef=OFTEN_IGNORED)
     try:
         return wait_for(test)
@@ -97,6 +116,15 @@ def run_restricted(command, programs, scratch):
     for name in undeclared:
         print(f"FAILED: the test called {name}, which scripts/deps does not install: add its package", file=sys.stderr)
     return 1 if undeclared else status
+
+
+def link_stubs(scratch):
+    """Creates the test's own link to the stubs of unavailable packages, which record calls next to that link."""
+    if stubs := os.environ.get("LOCALHSM_TEST_STUBS"):
+        link = os.environ["LOCALHSM_TEST_STUBS"] = os.path.join(scratch, "stubs")
+        os.symlink(stubs, link)
+        with open(link + ".calls", "w", encoding="utf-8") as calls:
+            os.fchmod(calls.fileno(), 0o666)
 
 
 def set_sanitizer_options(log):
@@ -124,7 +152,12 @@ def main(command):
         programs = os.environ.pop("LOCALHSM_TEST_PATH", None)
         log = os.path.join(scratch, "sanitizer")
         set_sanitizer_options(log)
+        link_stubs(scratch)
         status = run_restricted(command, programs, scratch) if programs else run(command)
+        if reasons := skip_reasons():
+            # summary.py shows the last line of a skipped test as the reason.
+            print("\n" + "; ".join(reasons), file=sys.stderr)
+            return SKIPPED
         for report in reports(log):
             if FINDING.search(report):
                 print(f"FAILED: a sanitizer reports:\n{report}", file=sys.stderr)

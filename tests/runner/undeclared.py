@@ -55,6 +55,9 @@ def main():
     if not shutil.which("dpkg-query"):
         print("this system has no Debian packages")
         return SKIPPED
+    if "LOCALHSM_TEST_STUBS" in os.environ:
+        print("it needs the file list of every package, and a package is unavailable")
+        return SKIPPED
     return "\n".join(faults(dict(packages.test_sources()), packages.Provided(["build", "test"]))) or 0
 
 
