@@ -25,7 +25,7 @@ runs:
     - name: Restore the package from the cache
       id: restore
       if: inputs.cache == 'true'
-      uses: actions/cache/restore@v4
+      uses: actions/cache/restore@v6
       with:
         path: ${{ steps.package.outputs.directory }}
         key: ${{ steps.package.outputs.key }}
@@ -42,7 +42,7 @@ runs:
     # Save now rather than after the job, so that failing tests don't cause another build.
     - name: Save the package to the cache
       if: inputs.cache == 'true' && steps.restore.outputs.cache-hit != 'true'
-      uses: actions/cache/save@v4
+      uses: actions/cache/save@v6
       with:
         path: ${{ steps.package.outputs.directory }}
         key: ${{ steps.package.outputs.key }}

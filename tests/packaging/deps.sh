@@ -138,6 +138,8 @@ says 1 'These packages are missing or too old: jq'
 
 # An optional package that is too old counts as unavailable.
 groups=(test)
+# Make the system's Python fail at once, because importing its modules is slow.
+export PYTHONHOME=$lab
 rm "$lab/bin/apt-get"
 for name in jq python3; do
 	tool "$name"
