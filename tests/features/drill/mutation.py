@@ -16,6 +16,7 @@ import sys
 import lab
 import recipes
 import signing
+import unavailable
 from drill_case import make_estate
 from edits import EDITS
 from lab import ADMIN, ALICE, PASSWORD
@@ -154,6 +155,9 @@ class MutationTest(signing.SharedLab):
         if edit:
             self.assertEqual(text.count(edit.old), 1, edit.old)
             text = text.replace(edit.old, edit.new)
+        if "import boto3" in text:
+            # The script runs in the drill's sandbox, where the runner can't see that it imports an unavailable module.
+            unavailable.need_package("python3-boto3")
         estate.write(script, text)
         return estate, {**LOGINS.get(script, ALICE), "CLUSTER": estate.clusters["source"],
                         "PKCS11_MODULE": os.environ["LOCALHSM_TEST_PKCS11"],
