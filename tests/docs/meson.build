@@ -11,6 +11,7 @@ foreach page, not_run : {
   'docs/drill': 0,
   'docs/faults': 0,
   'docs/fidelity': 0,
+  'docs/importing': 0,
   'docs/lab': 0,
   'docs/migrating': 1,
   'docs/parity': 1,
