@@ -46,13 +46,29 @@ static const char *find_actor(const struct audit_row *rows, const struct audit_e
 	return "";
 }
 
-static int refuse(const char *cluster_id, const char *hsm_id, struct error *err)
+/* Explains why there is no log. Must be called inside a transaction. */
+static int refuse(
+    struct estate *estate, const char *cluster_id, const char *hsm_id, struct error *err)
 {
-	if (!hsm_id)
+	struct cluster_row cluster;
+	bool found = false;
+	int rc;
+
+	if (hsm_id)
+		return error_raisef(err, ERR_LAB,
+		    "There is no audit log for HSM %s in cluster %s. Check both IDs with "
+		    "'localhsm status'",
+		    hsm_id, cluster_id);
+	rc = store_cluster_get(estate->store, cluster_id, &cluster, &found, err);
+	if (rc != 0)
+		return rc;
+	if (!found)
 		return cluster_refuse_unknown(cluster_id, err);
+	cluster_row_done(&cluster);
 	return error_raisef(err, ERR_LAB,
-	    "There is no audit log for HSM %s in cluster %s. Check both IDs with 'localhsm status'",
-	    hsm_id, cluster_id);
+	    "Cluster %s has no audit log, because it has never had an HSM. The log begins when you "
+	    "add an HSM with 'localhsm cloudhsmv2 create-hsm'",
+	    cluster_id);
 }
 
 int estate_audit_log(struct estate *estate, const char *cluster_id, const char *hsm_id,
@@ -66,9 +82,9 @@ int estate_audit_log(struct estate *estate, const char *cluster_id, const char *
 	if (rc != 0)
 		return rc;
 	rc = store_audit_list(estate->store, cluster_id, hsm_id, &rows, &n, &found, err);
-	store_end_read(estate->store);
 	if (rc == 0 && !found)
-		rc = refuse(cluster_id, hsm_id, err);
+		rc = refuse(estate, cluster_id, hsm_id, err);
+	store_end_read(estate->store);
 	if (rc == 0) {
 		*events = calloc(n > 0 ? n : 1, sizeof(**events));
 		if (!*events)

@@ -232,6 +232,14 @@ class ContentTest(AuditLab):
         one = self.estate.lab_command("audit-log", "--cluster-id", cluster, "--hsm-id", hsm).data["events"]
         self.assertEqual(len(one), len(found[hsm]))
 
+    def test_a_cluster_without_an_hsm_is_not_reported_as_unknown(self):
+        cluster = self.estate.lab_command("cloudhsmv2", "create-cluster", "--hsm-type", "hsm2m.medium",
+                                          "--mode", "FIPS", "--subnet-ids", "subnet-0000000000000001a"
+                                          ).answer["Cluster"]["ClusterId"]
+        result = self.estate.run("localhsm", "audit-log", "--cluster-id", cluster)
+        self.assertEqual(result.status, 1)
+        self.assertIn(f"Cluster {cluster} has no audit log, because it has never had an HSM", result.data)
+
     def test_refused_changes_leave_no_word_of_success(self):
         for words in (["user", "create", "--username", "alice", "--role", "crypto-user", "--password", PASSWORD],
                       ["user", "delete", "--username", "nobody", "--role", "crypto-user"]):
