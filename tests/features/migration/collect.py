@@ -392,6 +392,18 @@ class CollectTest(Case):
             self.assertNotIn(PASSWORD, result.stderr)
         self.assertFalse(os.path.exists(self.estate.path("logins")))
 
+    def test_credentials_file_is_limited_to_1_mib(self):
+        largest = (1023 * "#" + "\n") * 1023 + ALICE.rjust(1024)
+        self.assertEqual(self.collect("--plan new", largest).status, 0)
+        for result in self.collect("--plan new", largest + "\n"), self.collect("--credentials /dev/zero new"):
+            self.assertEqual(result.status, 1)
+            self.assertIn("is larger than 1 MiB", result.stderr)
+
+    def test_cause_of_a_crash_of_aws_is_quoted(self):
+        self.wrap("aws", "printf '%s\\n' 'Traceback (most recent call last):' '  from errors import x' "
+                         "'KeyError: cause' >&2; exit 1")
+        self.assertGap(self.collect("new"), "describe-clusters failed: KeyError: cause", "new")
+
     def test_passwords_are_not_written_to_files_or_stderr(self):
         self.wrap("cloudhsm-cli", 'case $CLOUDHSM_PIN in bob:*) echo "error: $CLOUDHSM_PIN" >&2; exit 1; esac')
         self.wrap("aws", f"""env >new/environment; cp -r tmp new
