@@ -13,6 +13,7 @@ import time
 from pathlib import Path
 from typing import Callable, Sequence
 
+from .aws import read_description
 from .cluster import Cluster
 from .connection import CRYPTO_USER, KMS_USER
 from .errors import Failure
@@ -84,6 +85,18 @@ class FinalInventory:
             return
         if outcome.status != 0:
             self._report_gaps(cluster, outcome.stderr.strip().rpartition("\n")[2], needs_key_store_keys)
+        with contextlib.suppress(Failure):  # collect has reported any file that it couldn't save.
+            self._check_coverage(cluster)
+
+    def _check_coverage(self, cluster: Cluster) -> None:
+        """A list silently omits an HSM that is degraded or still being created, so that HSM might be missing keys."""
+        reached = Json.load(self.keys_file(cluster).with_name("hsm-info.json")).count("serial-number")
+        clusters = map(read_description, Json.load(self.directory / cluster.side / "clusters.json")["Clusters"].array())
+        hsms = [hsm for each in clusters if each.id == cluster.id for hsm in each.hsms
+                if hsm.state != "DELETE_IN_PROGRESS"]
+        if reached < len(hsms):
+            self.report_gap(cluster, f"The inventory covers only {reached} of the cluster's {len(hsms)} HSMs. Wait "
+                            "until every HSM is ACTIVE, and make sure that the client can reach each one.")
 
     def keys_file(self, cluster: Cluster) -> Path:
         return self.directory / cluster.side / ("cluster" if cluster.is_default else cluster.id) / "keys.json"

@@ -103,7 +103,7 @@ class Route(BaseRoute):
                             "cluster's users and keys.")
             self._print_rollback()
             check_is_ready(self.source, self.report)
-            self.check_hsm_count()
+            self.check_hsm_count("Find out who added or deleted HSMs.")
         else:
             self._check_for_rollback()
             super().check_source_cluster()
@@ -173,20 +173,24 @@ class Route(BaseRoute):
     def _describe_with_retries(self) -> None:
         self.waiter.retry(self.source.describe, lambda _: True)
 
-    def _passes_preflight_again(self) -> bool:
-        """The preflight and the prompt can take a long time. Raises Fatal if the cluster has changed meanwhile."""
-        checked_hsms = self._hsm_ids()
+    def _require_same_hsms(self, checked_hsms: str) -> None:
         self._describe_with_retries()
         self._notice_start()
         if not self.source.description.is_ready or self.source_check.is_migrated or self._hsm_ids() != checked_hsms:
             raise Fatal("The cluster or its HSMs changed during the preflight checks, so this run didn't start the "
                         f"migration. {self._describe_state()} Find out who else is working on the cluster.")
+
+    def _passes_preflight_again(self) -> bool:
+        """The preflight and the prompt can take a long time. Raises Fatal if the cluster has changed meanwhile."""
+        checked_hsms = self._hsm_ids()
+        self._require_same_hsms(checked_hsms)
         for account in self.source.accounts():
             account.repeat_login()
         self.source_check.check()
-        self.source.list_users()  # Listing the keys takes long, so the users are compared once more.
+        self.source.list_users()  # Listing the keys takes long, so the users and the HSMs are compared once more.
         check_agreement(self.source, self.client, self.report)
         self.judge_preflight()
+        self._require_same_hsms(checked_hsms)
         return True
 
     def _save_request(self) -> None:

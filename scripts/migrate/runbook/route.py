@@ -181,16 +181,16 @@ class BaseRoute(abc.ABC):
         """Compares AWS's description of the source with the plan."""
         check_is_ready(self.source, self.report)
         check_type_and_mode(self.source, self.report)
-        self.check_hsm_count()
+        self.check_hsm_count(self.source_check.replan_advice())
 
     def await_source(self) -> None:
         """Runs before the first cloudhsm-cli check, for a migration method whose source can be briefly unreachable."""
 
-    def check_hsm_count(self) -> None:
+    def check_hsm_count(self, advice: str) -> None:
         count = len(self.source.description.hsms)
         if count != self.plan.source.hsms:
             self.report.finding(Level.WARNING, f"The number of HSMs in the source cluster is {count}, but the plan "
-                                f"expects {self.plan.source.hsms}. {self.source_check.replan_advice()}")
+                                f"expects {self.plan.source.hsms}. {advice}")
 
     def check_permissions(self) -> None:
         for region in dict.fromkeys(cluster.region for cluster in self.clusters()):

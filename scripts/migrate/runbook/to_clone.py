@@ -105,9 +105,9 @@ class Route(ClusterRoute):
             self.waiter.for_aws("Waiting for the source's HSMs to become ready", 60, self.source.is_idle)
         super().check_source_cluster()
 
-    def check_hsm_count(self) -> None:
+    def check_hsm_count(self, advice: str) -> None:
         if not self.backups.may_have_extra_hsm:
-            super().check_hsm_count()
+            super().check_hsm_count(advice)
 
     def check_planned_work(self) -> None:
         self.client_setup.use_certificates_of_source()

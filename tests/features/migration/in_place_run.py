@@ -13,6 +13,7 @@ from lab import PASSWORD
 from runbook_case import REGION, SOURCE, Inventory, RunbookTest, login
 
 ROLLBACK = f"aws cloudhsmv2 modify-cluster --cluster-id {SOURCE} --hsm-type hsm1.medium --region {REGION}"
+ADD_HSM = f"localhsm cloudhsmv2 create-hsm --cluster-id {SOURCE} --region {REGION} --availability-zone {REGION}a"
 # This aws wrapper fails the first $FAILURES describe-clusters calls that follow modify-cluster. It runs the shell code
 # in $MODIFY before the modify-cluster call.
 FAILING_AWS = """#!/bin/sh
@@ -95,6 +96,14 @@ class InPlaceTest(RunbookTest):
         result = self.migrate("--allow-new-keys", status=1,
                               env={"HOOK_PATTERN": "describe-backups --query", "BEFORE": diverge})
         self.assertRegex(result.stderr, "differ between the HSMs.*\n +the user half")
+        self.assertEqual(self.count_calls("modify-cluster"), 0)
+
+    def test_an_hsm_that_is_added_just_before_the_request_stops_it(self):
+        self.estate.lab_command("set", "lag", "realistic")
+        # The run lists the HSMs for the third time after its last key list before the request.
+        result = self.migrate(status=1, env={"HOOK_PATTERN": "cluster hsm-info", "HOOK_TIMES": "3",
+                                             "BEFORE": f'[ "$(grep -c hsm-info "$CALLS")" != 3 ] || {ADD_HSM}'})
+        self.assertIn("changed during the preflight", result.stderr)
         self.assertEqual(self.count_calls("modify-cluster"), 0)
 
     def test_an_admin_must_be_able_to_log_in(self):

@@ -213,6 +213,16 @@ class FinalCheckTest(Case):
         self.assertIn("missing some of the source's mutual TLS trust anchors", output.stdout)
         self.verify(output, status=1)
 
+    def test_the_final_inventory_must_cover_an_hsm_that_is_still_being_added(self):
+        self.make_plan("--to", "kms")
+        self.estate.lab_command("set", "lag", "realistic")
+        add = f"localhsm cloudhsmv2 create-hsm --region {REGION} --cluster-id {SOURCE} --availability-zone {REGION}a"
+        output = self.migrate(status=1, env={"HOOK_PATTERN": "import-key-material", "BEFORE": add})
+        self.assertIn("covers only 2 of the cluster's 3 HSMs", output.stdout)
+        self.verify(output, status=1)
+        self.estate.lab_command("clock", "advance", "--by", "1h")
+        self.verify(self.migrate())
+
     def test_a_password_that_is_changed_before_the_final_check_is_tried_once(self):
         self.make_plan("--to", "kms")
         change = f"{AS_ADMIN} user change-password --username officer --role admin --password R0tated-pass"
