@@ -74,7 +74,9 @@ class Trial:
     def run(self, action=None, position=0):
         """Runs the runbook, and judges the run. The action happens before the command at this position."""
         self.estate.write("calls", "")
-        events, paused = [], os.open(self.estate.path("paused"), os.O_RDWR)
+        # With O_RDWR, a FIFO doesn't block when no shim is waiting, which can happen if a paused command times out.
+        paused, resume = (os.open(self.estate.path(name), os.O_RDWR) for name in ("paused", "resume"))
+        events = []
         with open(self.estate.path("output"), "ab") as output:
             process = subprocess.Popen(
                 RUNBOOK, cwd=self.estate.work, stdin=subprocess.DEVNULL, stdout=output, stderr=output,
@@ -84,17 +86,18 @@ class Trial:
             if action and self._await_pause(process, paused):
                 events += self._new_events()
                 self.act(action)
-                self.estate.write("resume", f"{ACTIONS[action].order}\n")
+                os.write(resume, f"{ACTIONS[action].order}\n".encode())
                 is_paused = self._await_pause(process, paused)
                 self.account.localhsm("fault clear")
                 if is_paused:
-                    self.estate.write("resume", "\n")
+                    os.write(resume, b"\n")
             self.statuses.append(process.wait(HANG_SECONDS))
         finally:
-            os.close(paused)
             if process.poll() is None:
                 os.killpg(process.pid, signal.SIGKILL)
                 process.wait()
+            os.close(paused)
+            os.close(resume)
         self.calls = self.estate.read("calls").decode().splitlines()
         self._judge(events + self._new_events(),
                     is_action_late=any(call.startswith("collect") for call in self.calls[:position]))

@@ -27,6 +27,7 @@ elif [[ $1 != interactive ]]; then
 	exec cloudhsm-cli "$@"
 fi
 exec cloudhsm-cli "$@" < <(while IFS= read -r line; do
-	announce "${line%% --*}"
+	# "quit" can't pause the runbook, which continues if a session doesn't end within a few seconds.
+	[[ $line == quit ]] || announce "${line%% --*}"
 	printf '%s\n' "$line"
 done)
