@@ -25,7 +25,7 @@ from .signing import Signer
 from .users import Users
 from .waiting import Waiter
 
-AWS_COMMANDS = ["cloudhsmv2 initialize-cluster --cluster-id ID --signed-cert PEM --trust-anchor PEM"]
+ACTIVATION_COMMANDS = ["cloudhsmv2 initialize-cluster --cluster-id ID --signed-cert PEM --trust-anchor PEM"]
 VALID_DAYS = "3652"
 FIRST_ADMIN = "admin"  # The name of the user that activates every cluster.
 

@@ -16,7 +16,7 @@ from .gate import Precondition
 from .host import sleep
 from .options import Options
 from .report import Report
-from .signing import Signer, decode_base64
+from .signing import Signer
 from .text import listing, plural, shell_word
 from .values import Json
 
@@ -66,7 +66,7 @@ class Approvals:
                 self._report.say(f"Wait until {required} of these users have signed the token: {names}.")
                 return str(signed_file)
             document = Json.load(token_file)
-            token = decode_base64(document["token"])
+            token = document["token"].binary()
             request = "\n  ".join([
                 purpose, *details,
                 f"Token: {token.hex()}",

@@ -31,9 +31,9 @@ from .text import plural
 from .values import Json
 from .waiting import Waiter
 
-AWS_COMMANDS = ["cloudhsmv2 delete-hsm --cluster-id ID --hsm-id ID",
-                "cloudhsmv2 copy-backup-to-region --backup-id ID --destination-region REGION "
-                "--tag-list Key=KEY,Value=VALUE"]
+BACKUP_COMMANDS = ["cloudhsmv2 delete-hsm --cluster-id ID --hsm-id ID",
+                   "cloudhsmv2 copy-backup-to-region --backup-id ID --destination-region REGION "
+                   "--tag-list Key=KEY,Value=VALUE"]
 EXTRA_HSM, OLD_BACKUPS, BACKUP_PLAN = "extra-hsm", "old-backups", "backup-plan"
 ADDRESS_HOURS = 1
 BACKUP_HOURS = 4  # Allows for deleting the HSM, creating the backup, and copying it.

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import abc
 import contextlib
-from typing import Sequence
+from typing import Collection, Sequence
 
 from .cluster import Cluster
 from .cluster_checks import check_is_ready, check_type_and_mode, describe_cluster
@@ -13,7 +13,7 @@ from .copying import CopyingRoute
 from .destination_checks import DestinationCheck
 from .errors import Failure, Fatal, UsageError
 from .labels import check_labels
-from .new_cluster import NewCluster, Quotas, record_cluster_id
+from .new_cluster import CREATION_COMMANDS, NewCluster, Quotas, record_cluster_id
 from .password_commands import PasswordCommands
 from .preflight import check_read_permission
 from .protection import compare_mtls, report_lower_quorum_values, report_missing_mfa
@@ -30,6 +30,8 @@ TRANSFER_METHODS = ("wrap", "trusted-wrap", "pem")
 
 class ClusterRoute(CopyingRoute):
     users_class = Users
+    setup_option: str  # The method's own command-line option for a new cluster, and its own aws commands.
+    setup_commands: list[str]
 
     def __init__(self, setup: Setup) -> None:
         super().__init__(setup)
@@ -53,6 +55,13 @@ class ClusterRoute(CopyingRoute):
 
     def clusters(self) -> list[Cluster]:
         return [self.source, self.destination]
+
+    def accepted_options(self) -> Collection[str]:
+        for_new_cluster = ["--destination-cluster-id", "--subnet-ids", self.setup_option]
+        return ["--repair", *(for_new_cluster if self.plans_new_cluster else [])]
+
+    def aws_commands(self) -> list[str]:
+        return CREATION_COMMANDS + self.setup_commands if self.creates_cluster else []
 
     # The preflight
 

@@ -28,7 +28,7 @@ from .text import listing, plural
 from .values import Json
 from .waiting import Waiter
 
-AWS_COMMANDS = [
+CREATION_COMMANDS = [
     "cloudhsmv2 create-cluster --hsm-type hsm2m.medium --subnet-ids ID --source-backup-id ID --mode FIPS "
     "--backup-retention-policy Type=DAYS,Value=7 --network-type IPV4 --tag-list Key=KEY,Value=VALUE",
     "cloudhsmv2 create-hsm --cluster-id ID --availability-zone ZONE --ip-address ADDRESS"]

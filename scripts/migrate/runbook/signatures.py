@@ -12,7 +12,6 @@ from .keys import Key
 from .ledger import key_item
 from .report import Level, Report
 from .results import Row
-from .signing import decode_base64
 
 
 class SignatureTest:
@@ -53,7 +52,7 @@ class SignatureTest:
             return self._skip(row, f"The destination failed to sign a test message with the migrated key. {failure}")
         if response is None:
             return False
-        signature = decode_base64(response["signature"])
+        signature = response["signature"].binary()
         try:
             is_valid = self._verify(original, signature)
         except Failure as failure:

@@ -13,13 +13,6 @@ from .text import printable
 from .values import Json
 
 
-def decode_base64(value: Json) -> bytes:
-    try:
-        return base64.b64decode(value.text())
-    except ValueError:
-        raise Failure("A response contains invalid base64 data.") from None
-
-
 class Signer:
     def __init__(self, host: Host, directory: Path | None, source_id: str, prompt_seconds: int) -> None:
         self.passphrases = [line for line in os.environ.get("SIGNING_KEY_PASS_PHRASE", "").split("\n") if line]
@@ -97,6 +90,6 @@ class Signer:
         tokens = []
         for token in document["tokens"].array():
             fields = token.scalars()
-            fields["signed"] = base64.b64encode(self.sign(key, decode_base64(token["unsigned"]))).decode()
+            fields["signed"] = base64.b64encode(self.sign(key, token["unsigned"].binary())).decode()
             tokens.append(fields)
         path.write_text(document.dump(tokens=tokens))

@@ -25,10 +25,8 @@ It doesn't change or delete any existing user, key, or HSM of the source.
 from __future__ import annotations
 
 import contextlib
-from typing import Collection
 
-from .backup import AWS_COMMANDS as BACKUP_COMMANDS
-from .backup import Backups
+from .backup import BACKUP_COMMANDS, Backups
 from .between_clusters import TRANSFER_METHODS, ClusterRoute
 from .cluster import Cluster
 from .copying import CopyingSourceCheck
@@ -36,7 +34,6 @@ from .errors import Failure
 from .files import read_possibly_truncated, write_durably
 from .keys import TAG, Key, setting_differences
 from .ledger import CLUSTER
-from .new_cluster import AWS_COMMANDS as CREATION_COMMANDS
 from .plan import PlannedKey
 from .replication import CloneUsers, Replication, verify_replica
 from .report import Level
@@ -68,6 +65,7 @@ class Route(ClusterRoute):
     key_methods = REPLICATION_METHODS + TRANSFER_METHODS
     keeps_references = True
     users_class = CloneUsers
+    setup_option, setup_commands = "--backup-id", BACKUP_COMMANDS
 
     def __init__(self, setup: Setup) -> None:
         super().__init__(setup)
@@ -85,13 +83,6 @@ class Route(ClusterRoute):
 
     def destination_name(self) -> str:
         return self.destination.id or "a new clone"
-
-    def accepted_options(self) -> Collection[str]:
-        for_new_cluster = ["--destination-cluster-id", "--subnet-ids", "--backup-id"] if self.plans_new_cluster else []
-        return ["--repair", *for_new_cluster]
-
-    def aws_commands(self) -> list[str]:
-        return CREATION_COMMANDS + BACKUP_COMMANDS if self.creates_cluster else []
 
     def leftovers(self) -> list[str]:
         hsm_id = self.backups.find_extra_hsm()

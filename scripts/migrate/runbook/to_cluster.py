@@ -21,19 +21,17 @@ It doesn't change or delete any existing user or key on the source.
 
 from __future__ import annotations
 
-from typing import Collection
-
-from .activation import AWS_COMMANDS as ACTIVATION_COMMANDS
-from .activation import FIRST_ADMIN, CertificateAuthority, activate, choose_first_password, initialize
+from .activation import (ACTIVATION_COMMANDS, FIRST_ADMIN, CertificateAuthority, activate, choose_first_password,
+                         initialize)
 from .between_clusters import TRANSFER_METHODS, ClusterRoute
 from .connection import ADMIN
 from .ledger import CLUSTER
-from .new_cluster import AWS_COMMANDS as CREATION_COMMANDS
 from .route import Setup
 
 
 class Route(ClusterRoute):
     key_methods = TRANSFER_METHODS
+    setup_option, setup_commands = "--ca-key", ACTIVATION_COMMANDS
 
     def __init__(self, setup: Setup) -> None:
         super().__init__(setup)
@@ -42,13 +40,6 @@ class Route(ClusterRoute):
 
     def destination_name(self) -> str:
         return self.destination.id or "a new cluster"
-
-    def accepted_options(self) -> Collection[str]:
-        for_new_cluster = ["--destination-cluster-id", "--subnet-ids", "--ca-key"] if self.plans_new_cluster else []
-        return ["--repair", *for_new_cluster]
-
-    def aws_commands(self) -> list[str]:
-        return CREATION_COMMANDS + ACTIVATION_COMMANDS if self.creates_cluster else []
 
     def check_new_cluster(self) -> None:
         self.new_cluster.check(self.quotas, hsms_to_be_deleted=0)

@@ -24,7 +24,6 @@ It also needs --repair to replace a KMS key that someone has deleted or schedule
 
 from __future__ import annotations
 
-import base64
 import contextlib
 import dataclasses
 import re
@@ -57,13 +56,6 @@ def is_temporary(failure: Failure) -> bool:
     """KMS is eventually consistent, so a new key or its new material may not be visible yet."""
     return isinstance(failure, NotSent) or has_code(failure, "NotFoundException", "KMSInvalidStateException",
                                                     "ThrottlingException")
-
-
-def decode(text: str, error_message: str) -> bytes:
-    try:
-        return base64.b64decode(text, validate=True)
-    except ValueError:
-        raise Failure(error_message) from None
 
 
 class Route(CopyingRoute):
@@ -271,13 +263,12 @@ class Route(CopyingRoute):
                                       "--wrapping-key-spec", f"RSA_{self.options.rsa_bits}")
         token, pem, wrapped = (self.host.scratch / name for name in ("import-token", "kms.pem", "wrapped"))
         if parameters is not None:
-            token.write_bytes(decode(parameters["ImportToken"].text(),
-                                     "The import token from KMS is not valid base64."))
+            token.write_bytes(parameters["ImportToken"].binary())
             pem.write_text("\n".join(["-----BEGIN PUBLIC KEY-----", *textwrap.wrap(parameters["PublicKey"].text(), 64),
                                       "-----END PUBLIC KEY-----", ""]))
         data = self._wrap(key, self.temporary.import_wrapping_key(self.source, key.owner, pem),
                           "rsa-oaep" if is_secret else "rsa-aes")
-        wrapped.write_bytes(decode(data, "The wrapped key from cloudhsm-cli is not valid base64."))
+        wrapped.write_bytes(Json(data, "The response from cloudhsm-cli", "the wrapped key").binary())
         expiration = (["KEY_MATERIAL_EXPIRES", "--valid-to", kms_key.valid_to] if kms_key.valid_to else
                       ["KEY_MATERIAL_DOES_NOT_EXPIRE"])
         self._change_kms(key, kms_key, "kms", "import-key-material", "--key-id", kms_key.arn,
@@ -310,7 +301,7 @@ class Route(CopyingRoute):
     def _read_public_key(self, kms_key: KmsKey) -> bytes:
         response = self.waiter.retry(
             lambda: self.aws.read(self._region, "kms", "get-public-key", "--key-id", kms_key.arn), is_temporary)
-        return decode(response["PublicKey"].text(), "The public key from KMS is not valid base64.")
+        return response["PublicKey"].binary()
 
     def _follow_private_key(self, row: Row) -> None:
         """Records a public key as migrated if the KMS key of its private key contains it."""

@@ -16,6 +16,8 @@ from .report import Report
 from .results import MIGRATED, Results
 from .text import listing
 
+UNUSABLE_KEYS = "These keys are unusable on the destination until enough approvers have registered a signing key there."
+
 
 def describe_shortage(cluster: Cluster, candidates: Iterable[str], role: str, required: int) -> str:
     """Explains why a quorum can't be met, or returns "" if it can. A locked user can still sign."""
@@ -67,9 +69,7 @@ def check_keys(destination: Cluster, copies: Mapping[str, Key], carried: Iterabl
                         f"{copy} ({listing(stricter)})")
         if shortage_of(copy):
             results.fail(row, f"The key is unusable on the destination. {shortage_of(copy)}")
-            report.fail("These keys are unusable on the destination until enough approvers have registered a signing "
-                        "key there.", f"{row}: {shortage_of(copy)}")
+            report.fail(UNUSABLE_KEYS, f"{row}: {shortage_of(copy)}")
     for copy in (copies[reference] for reference in carried if reference in copies):
         if shortage_of(copy):
-            report.fail("These keys are unusable on the destination until enough approvers have registered a signing "
-                        "key there.", f"{copy}: {shortage_of(copy)}")
+            report.fail(UNUSABLE_KEYS, f"{copy}: {shortage_of(copy)}")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import base64
 import json
 from pathlib import Path
 from typing import Union
@@ -63,6 +64,13 @@ class Json:
 
     def text_or(self, default: str) -> str:
         return self.text() if self.exists else default
+
+    def binary(self) -> bytes:
+        """Decodes a base64 string."""
+        try:
+            return base64.b64decode("".join(self.text().split()), validate=True)
+        except ValueError:
+            raise self._unexpected("valid base64") from None
 
     def integer(self) -> int:
         """Also accepts a string of digits."""
