@@ -31,12 +31,6 @@ MUST_CHECK int lab_plan_read(
     const char *path, lab_variable_fn *variable, struct lab_plan **plan, struct error *err);
 /* Returns the name that error messages should use for the document at 'path'. */
 const char *lab_plan_name(const char *path);
-/*
- * Works like lab_plan_read(), but accepts a JSON document that is already in memory. Error messages
- * name the field, but no path or line. Takes ownership of 'document', even on failure.
- */
-MUST_CHECK int lab_plan_from_json(
-    struct json *document, lab_variable_fn *variable, struct lab_plan **plan, struct error *err);
 typedef void lab_warning_fn(void *context, const char *text);
 /*
  * Calls 'warn' for each field of the document that is valid but is probably a mistake. The text

@@ -54,13 +54,6 @@ static size_t line_of(const struct place *place)
 	return json_line(value);
 }
 
-static bool has_lines(const struct place *place)
-{
-	while (!place->whole)
-		place = place->within;
-	return place->has_lines;
-}
-
 /* NOLINTNEXTLINE(misc-no-recursion) */
 static void append_path(struct bytes *out, const struct place *place)
 {
@@ -81,8 +74,7 @@ static int prefix_location(const struct place *place, const char *member, struct
 	struct bytes path = BYTES_INIT, name = BYTES_INIT;
 
 	append_path(&path, at);
-	if (has_lines(at))
-		bytes_append_format(&name, "line %zu%s", line_of(at), path.len > 0 ? ", " : "");
+	bytes_append_format(&name, "line %zu%s", line_of(at), path.len > 0 ? ", " : "");
 	bytes_append_text(&name, bytes_text(&path));
 	if (name.len > 0)
 		error_prefix(err, bytes_text(&name));

@@ -16,7 +16,6 @@ struct place {
 	const char *name;
 	size_t index;
 	const struct json *whole; /* the document itself; NULL for what is within */
-	bool has_lines;           /* of the document: it was read from a file */
 };
 
 /* ERR_LAB with a text that begins with the line and the place. */

@@ -386,12 +386,9 @@ static const struct json_field document_fields[] = {
     {"kms", JSON_OBJECT, 0, offsetof(struct document_members, kms)},
 };
 
-/*
- * Builds a plan, and takes ownership of 'document'. If 'has_lines' is true, the document came from
- * the user's file, and error messages include line numbers.
- */
-static int read_document(struct json *document, bool has_lines, lab_variable_fn *variable,
-    struct lab_plan **plan, struct error *err)
+/* Builds a plan, and takes ownership of 'document'. */
+static int read_document(
+    struct json *document, lab_variable_fn *variable, struct lab_plan **plan, struct error *err)
 {
 	struct lab_plan *new_plan = calloc(1, sizeof(*new_plan));
 	struct document_members members = {NULL, NULL, NULL};
@@ -403,7 +400,7 @@ static int read_document(struct json *document, bool has_lines, lab_variable_fn 
 	}
 	new_plan->document = document;
 	new_plan->variable = variable;
-	new_plan->place = (struct place){.whole = document, .has_lines = has_lines};
+	new_plan->place = (struct place){.whole = document};
 	new_plan->clusters_place = (struct place){.within = &new_plan->place, .name = "clusters"};
 	rc = place_read_object(&new_plan->place, document, document_fields,
 	    ARRAY_LENGTH(document_fields), &members, err);
@@ -420,12 +417,6 @@ static int read_document(struct json *document, bool has_lines, lab_variable_fn 
 	else
 		lab_plan_free(new_plan);
 	return rc;
-}
-
-int lab_plan_from_json(
-    struct json *document, lab_variable_fn *variable, struct lab_plan **plan, struct error *err)
-{
-	return read_document(document, false, variable, plan, err);
 }
 
 static bool is_stdin(const char *path)
@@ -466,7 +457,7 @@ int lab_plan_read(
 	}
 	document = json_parse(text.data, text.len, reason, sizeof(reason));
 	secret_done(&text);
-	rc = document ? read_document(document, true, variable, plan, err)
+	rc = document ? read_document(document, variable, plan, err)
 		      : error_raise(err, ERR_LAB, reason);
 	if (rc != 0)
 		error_prefix(err, lab_plan_name(path));

@@ -4,7 +4,6 @@
  */
 #include "base/error.h"
 #include "fixed-ports.h"
-#include "json/json.h"
 #include "lab/apply.h"
 #include "localhsm/config.h"
 #include "localhsm/estate.h"
@@ -62,11 +61,16 @@ static char *variable(const char *name)
 
 static int take(const char *text, struct lab_plan **plan)
 {
-	char reason[200];
-	struct json *document = json_parse(text, strlen(text), reason, sizeof(reason));
+	FILE *file = tmpfile();
+	char path[64];
+	int rc;
 
-	ck_assert_msg(document != NULL, "%s", reason);
-	return lab_plan_from_json(document, variable, plan, &err);
+	ck_assert_ptr_nonnull(file);
+	ck_assert(fputs(text, file) >= 0 && fflush(file) == 0);
+	(void)snprintf(path, sizeof(path), "/proc/self/fd/%d", fileno(file));
+	rc = lab_plan_read(path, variable, plan, &err);
+	(void)fclose(file);
+	return rc;
 }
 
 static int apply(const char *text)
@@ -145,24 +149,19 @@ START_TEST(change_to_an_immutable_attribute_is_rejected)
 	    apply(CLUSTER(", \"hsms\": 3, \"users\": [" ALICE "], \"keys\": [" KEY("16") "]")),
 	    ERR_LAB);
 	ck_assert_str_eq(err.text,
-	    "clusters[0].keys[0].key-length-bytes: the size of the existing key is 32 bytes, "
-	    "and a key's size cannot be changed");
+	    "line 1, clusters[0].keys[0].key-length-bytes: the size of the existing key is 32 "
+	    "bytes, and a key's size cannot be changed");
 	expect_totals(0, 0, 0);
 }
 END_TEST
 
-START_TEST(document_built_in_memory_is_validated)
+START_TEST(invalid_document_yields_no_plan)
 {
-	struct json *document = json_new_object(), *cluster = json_new_object();
 	struct lab_plan *plan = NULL;
 
-	ck_assert(json_set(document, "clusters", json_new_array()));
-	ck_assert(json_set(cluster, "name", json_new_string("blue")));
-	ck_assert(json_set(cluster, "hsms", json_new_number(29)));
-	ck_assert(json_append(json_member_mutable(document, "clusters"), cluster));
-	ck_assert_int_eq(lab_plan_from_json(document, NULL, &plan, &err), ERR_LAB);
-	ck_assert_str_eq(
-	    err.text, "clusters[0].hsms: the value must be a whole number from 1 to 28");
+	ck_assert_int_eq(take(CLUSTER(",\n\"hsms\": 29"), &plan), ERR_LAB);
+	ck_assert_pstr_eq(strstr(err.text, "line"),
+	    "line 2, clusters[0].hsms: the value must be a whole number from 1 to 28");
 	ck_assert_ptr_null(plan);
 }
 END_TEST
@@ -184,7 +183,7 @@ int main(void)
 	Suite *suite = suite_create("apply");
 	TCase *plans = tcase_create("plans"), *estates = tcase_create("estates");
 
-	tcase_add_test(plans, document_built_in_memory_is_validated);
+	tcase_add_test(plans, invalid_document_yields_no_plan);
 	tcase_add_test(plans, unset_environment_variable_is_rejected);
 	suite_add_tcase(suite, plans);
 	tcase_add_checked_fixture(estates, setup, teardown);
