@@ -63,11 +63,6 @@ static int put(
 	return rc;
 }
 
-int store_luna_put(struct store *store, struct luna_row *row, struct error *err)
-{
-	return put(store, row, &row->record, err);
-}
-
 int store_luna_write(
     struct store *store, struct luna_row *row, struct bytes *record, struct error *err)
 {

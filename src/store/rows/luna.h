@@ -50,9 +50,10 @@ struct luna_row {
 void luna_row_done(struct luna_row *row);
 void luna_rows_free(struct luna_row *rows, size_t count);
 
-/* Inserts the row and sets row->number if that field is 0. Otherwise updates the existing row. */
-MUST_CHECK int store_luna_put(struct store *store, struct luna_row *row, struct error *err);
-/* Like store_luna_put(), but stores 'record' instead of row->record, and then wipes 'record'. */
+/*
+ * Inserts the row and sets row->number if that field is 0. Otherwise updates the existing row.
+ * Stores 'record' instead of row->record, and then wipes 'record'.
+ */
 MUST_CHECK int store_luna_write(
     struct store *store, struct luna_row *row, struct bytes *record, struct error *err);
 /*

@@ -70,8 +70,9 @@ static size_t slots_of(const char *host)
 static void add_object(const struct luna_partition *partition)
 {
 	struct luna_row row = {.kind = LUNA_ROW_OBJECT, .owner = partition->row, .size = 100};
+	struct bytes record = BYTES_INIT;
 
-	OK(store_luna_put(store, &row, &err));
+	OK(store_luna_write(store, &row, &record, &err));
 }
 
 static uint64_t bytes_of(const struct luna_partition *partition)
