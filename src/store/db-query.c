@@ -99,6 +99,25 @@ int db_query(struct db *db, struct error *err, struct db_rows **rows, const char
 	return db->driver->query(db, &db->query, rows, err);
 }
 
+int db_query_number(
+    struct db *db, struct error *err, int64_t *number, const char *text, const char *format, ...)
+{
+	struct db_rows *rows = NULL;
+	bool found = false;
+	va_list values;
+	int rc;
+
+	va_start(values, format);
+	collect(&db->query, text, format, values);
+	va_end(values);
+	rc = db->driver->query(db, &db->query, &rows, err);
+	if (rc == 0)
+		rc = db_next(rows, &found, err);
+	*number = rc == 0 && found ? db_int64(rows, 0) : 0;
+	db_done(rows);
+	return rc;
+}
+
 int db_query_cached(struct db *db, struct error *err, struct db_rows **rows, int64_t version,
     const char *text, const char *format, ...)
 {

@@ -166,6 +166,12 @@ MUST_CHECK int db_run(struct db *db, struct error *err, const char *text, const 
 MUST_CHECK int db_query(struct db *db, struct error *err, struct db_rows **rows, const char *text,
     const char *format, ...);
 /*
+ * Runs a query whose result is one integer. Sets '*number' to 0 if there is no row, or if the query
+ * fails.
+ */
+MUST_CHECK int db_query_number(
+    struct db *db, struct error *err, int64_t *number, const char *text, const char *format, ...);
+/*
  * Like db_query(), but caches short results. A cached result is reused if the SQL, the bound
  * values, and 'version' are all the same. The caller must change 'version' whenever the rows might
  * have changed. Pass 0 to bypass the cache.

@@ -105,18 +105,10 @@ int store_api_call_list(struct store *store, int64_t beyond, bool backwards, siz
  */
 int store_api_call_dropped(struct store *store, int64_t *before, struct error *err)
 {
-	struct db_rows *s = NULL;
-	bool found = false;
-	int rc = db_query(store->db, err, &s,
+	return db_query_number(store->db, err, before,
 	    "SELECT at FROM api_call WHERE number = (SELECT min(number) FROM api_call)"
 	    " AND number > ? AND number < (SELECT max(number) FROM api_call) - ?",
 	    "ii", (int64_t)LOOK_PERIOD, (int64_t)API_LOG_MAX - PURGED_AT_ONCE);
-
-	if (!rc)
-		rc = db_next(s, &found, err);
-	*before = !rc && found ? db_int64(s, 0) : 0;
-	db_done(s);
-	return rc;
 }
 
 int store_api_call_latest(struct store *store, size_t most, struct api_call_row **rows,

@@ -188,15 +188,11 @@ int store_backup_newest_of(struct store *store, const char *cluster_id, size_t s
 int store_backup_count_of(
     struct store *store, int64_t partition, uint64_t *count, struct error *err)
 {
-	struct db_rows *s = NULL;
-	bool found = false;
-	int rc = db_query(
-	    store->db, err, &s, "SELECT count(*) FROM backup WHERE partition = ?", "i", partition);
+	int64_t number;
+	int rc = db_query_number(store->db, err, &number,
+	    "SELECT count(*) FROM backup WHERE partition = ?", "i", partition);
 
-	if (!rc)
-		rc = db_next(s, &found, err);
-	*count = !rc && found ? (uint64_t)db_int64(s, 0) : 0;
-	db_done(s);
+	*count = (uint64_t)number;
 	return rc;
 }
 

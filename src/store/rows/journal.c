@@ -140,15 +140,8 @@ int store_journal_clear(struct store *store, struct error *err)
 
 int store_audit_last(struct store *store, int64_t *number, struct error *err)
 {
-	struct db_rows *s = NULL;
-	bool found = false;
-	int rc = db_query(store->db, err, &s, "SELECT coalesce(max(number), 0) FROM audit", "");
-
-	if (!rc)
-		rc = db_next(s, &found, err);
-	*number = !rc && found ? db_int64(s, 0) : 0;
-	db_done(s);
-	return rc;
+	return db_query_number(
+	    store->db, err, number, "SELECT coalesce(max(number), 0) FROM audit", "");
 }
 
 /* Serializes a change record from the journal, so that its MAC can be computed. */

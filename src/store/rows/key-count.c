@@ -225,14 +225,10 @@ int store_key_count(
 int store_key_owned_by(
     struct store *store, int64_t partition, const char *owner, uint64_t *count, struct error *err)
 {
-	struct db_rows *s = NULL;
-	bool found = false;
-	int rc = db_query(store->db, err, &s,
+	int64_t number;
+	int rc = db_query_number(store->db, err, &number,
 	    "SELECT count(*) FROM key WHERE partition = ? AND owner = ?", "it", partition, owner);
 
-	if (!rc)
-		rc = db_next(s, &found, err);
-	*count = !rc && found ? (uint64_t)db_int64(s, 0) : 0;
-	db_done(s);
+	*count = (uint64_t)number;
 	return rc;
 }

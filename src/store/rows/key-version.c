@@ -30,20 +30,6 @@ static int version_tag(
 
 static const char find_version[] = "SELECT id FROM key_version WHERE digest = ?";
 
-static int version_find(
-    struct store *store, const unsigned char digest[32], int64_t *version, struct error *err)
-{
-	struct db_rows *s = NULL;
-	bool found = false;
-	int rc = db_query(store->db, err, &s, find_version, "b", digest, (size_t)32);
-
-	if (!rc)
-		rc = db_next(s, &found, err);
-	*version = !rc && found ? db_int64(s, 0) : 0;
-	db_done(s);
-	return rc;
-}
-
 int store_version_add(
     struct store *store, const void *plain, size_t len, int64_t *version, struct error *err)
 {
@@ -53,7 +39,8 @@ int store_version_add(
 	int rc = version_tag(store, plain, len, &tag, err);
 
 	if (!rc)
-		rc = version_find(store, tag.digest, version, err);
+		rc = db_query_number(
+		    store->db, err, version, find_version, "b", tag.digest, sizeof(tag.digest));
 	if (rc || *version)
 		return rc;
 	rc = crypto_seal(store->seal_key, &tag, sizeof(tag), plain, len, &sealed, err);

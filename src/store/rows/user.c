@@ -124,21 +124,13 @@ const char *store_user_logged_name(struct store *store, const char *name)
 static int choose_id(struct store *store, int64_t partition, const struct user_row *row,
     int64_t *id, struct error *err)
 {
-	struct db_rows *s = NULL;
-	bool found = false;
-	int rc = db_query(store->db, err, &s,
+	return db_query_number(store->db, err, id,
 	    "WITH here AS NOT MATERIALIZED (SELECT id, name FROM \"user\" WHERE partition = ?) "
 	    "SELECT coalesce((SELECT id FROM here WHERE name = ?), (SELECT n FROM (SELECT ? AS n) "
 	    "AS wanted WHERE NOT EXISTS (SELECT 1 FROM here WHERE id = n)), (SELECT min(n) FROM "
 	    "(SELECT 1 AS n UNION ALL SELECT id + 1 FROM here) AS free WHERE NOT EXISTS (SELECT 1 "
 	    "FROM here WHERE id = n)))",
 	    "iti", partition, row->name, (int64_t)(row->id > 0 ? row->id : 1));
-
-	if (rc == 0)
-		rc = db_next(s, &found, err);
-	*id = rc == 0 && found ? db_int64(s, 0) : 0;
-	db_done(s);
-	return rc;
 }
 
 int store_user_add(
@@ -190,14 +182,11 @@ int store_user_remove(struct store *store, int64_t partition, const char *name, 
 
 int store_user_count(struct store *store, int64_t partition, size_t *count, struct error *err)
 {
-	struct db_rows *s = NULL;
-	bool found = false;
-	int rc = db_query(store->db, err, &s, "SELECT count(*) FROM \"user\" WHERE partition = ?",
+	int64_t number;
+	int rc = db_query_number(store->db, err, &number,
+	    "SELECT count(*) FROM \"user\" WHERE partition = ?",
 	    "i", partition);
 
-	if (!rc)
-		rc = db_next(s, &found, err);
-	*count = !rc && found ? (size_t)db_int64(s, 0) : 0;
-	db_done(s);
+	*count = (size_t)number;
 	return rc;
 }
