@@ -22,6 +22,7 @@
 #include "localhsm/config-hints.h"
 #include "localhsm/config.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -338,14 +339,6 @@ int app_begin_session(struct app *app, const char *cluster_id, struct error *err
 	return 0;
 }
 
-static void copy_text(char *buffer, size_t size, const char *text)
-{
-	size_t len = strnlen(text, size - 1);
-
-	memcpy(buffer, text, len);
-	buffer[len] = '\0';
-}
-
 void app_prompt(void *context, char *buffer, size_t size)
 {
 	struct app *app = context;
@@ -367,7 +360,8 @@ void app_prompt(void *context, char *buffer, size_t size)
 	else if (login)
 		bytes_append_format(
 		    &text, "%s@%s > ", connection_username(login), connection_cluster_id(login));
-	copy_text(buffer, size, login && !bytes_failed(&text) ? bytes_text(&text) : APP_PROMPT);
+	(void)snprintf(
+	    buffer, size, "%s", login && !bytes_failed(&text) ? bytes_text(&text) : APP_PROMPT);
 	bytes_done(&text);
 }
 

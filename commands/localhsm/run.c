@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/files.h"
 #include "base/guess.h"
+#include "base/text.h"
 #include "base/trial.h"
 #include "cli/args.h"
 #include "cli/interrupt.h"
@@ -153,11 +154,7 @@ static bool is_turned_off(const struct args *args, enum risk risk)
 	size_t count;
 	const char *const *names = args_list(args, OPT_NO_WARN, &count);
 
-	for (size_t i = 0; i < count; i++) {
-		if (strcmp(names[i], risk_name(risk)) == 0)
-			return true;
-	}
-	return false;
+	return text_is_among(risk_name(risk), names, count);
 }
 
 static int check(const struct args *args, struct error *err)

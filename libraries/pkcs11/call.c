@@ -1,6 +1,7 @@
 /* This file implements the locking and logging that surround each exported PKCS #11 function. */
 #include "libraries/pkcs11/call.h"
 
+#include "base/text.h"
 #include "libraries/pkcs11/names.h"
 #include "libraries/pkcs11/watch.h"
 #include "localhsm/client-trial.h"
@@ -109,10 +110,8 @@ static bool is_failed_work(const char *name, CK_RV code)
 	static const char *const chores[] = {"C_Initialize", "C_Finalize", "C_CloseSession",
 	    "C_CloseAllSessions", "C_Login", "C_Logout", "C_DestroyObject"};
 
-	for (size_t i = 0; i < ARRAY_LENGTH(chores); i++) {
-		if (strcmp(name, chores[i]) == 0)
-			return false;
-	}
+	if (text_is_among(name, chores, ARRAY_LENGTH(chores)))
+		return false;
 	return code != CKR_OK && code != CKR_SIGNATURE_INVALID && code != CKR_BUFFER_TOO_SMALL &&
 	       code != CKR_ATTRIBUTE_TYPE_INVALID && code != CKR_ATTRIBUTE_SENSITIVE &&
 	       code != CKR_OPERATION_NOT_INITIALIZED;

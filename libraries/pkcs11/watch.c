@@ -3,11 +3,11 @@
 #include "libraries/pkcs11/watch.h"
 
 #include "base/names.h"
+#include "base/text.h"
 #include "localhsm/application-report.h"
 
 #include <errno.h>
 #include <stdio.h>
-#include <string.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -36,13 +36,8 @@ static struct {
 	char label_note[256]; /* The reported note about the token's label, or "". */
 } watch;
 
-static bool is_one_of(const char *name, const char *const *names)
-{
-	while (*names && strcmp(name, *names) != 0)
-		names++;
-	return *names != NULL;
-}
-#define IS_ONE_OF(name, ...) is_one_of((name), (const char *const[]){__VA_ARGS__, NULL})
+#define IS_ONE_OF(name, ...)                                                                       \
+	text_is_among((name), (const char *const[]){__VA_ARGS__, NULL}, SIZE_MAX)
 
 /* A failed cleanup call does no harm. A child process often inherits its parent's destructors. */
 static bool is_cleanup(const char *name)

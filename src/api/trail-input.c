@@ -5,18 +5,13 @@
 #include "api/private.h"
 
 #include "base/redact.h"
+#include "base/text.h"
 #include "json/json.h"
-
-#include <string.h>
 
 static enum value_kind kind_of(const struct api_shape *shape, const char *text, bool is_named)
 {
-	for (size_t i = 0; shape->words && shape->words[i]; i++) {
-		if (strcmp(shape->words[i], text) == 0)
-			return VALUE_CHECKED;
-	}
 	if (shape->words)
-		return VALUE_UNKNOWN;
+		return text_is_among(text, shape->words, SIZE_MAX) ? VALUE_CHECKED : VALUE_UNKNOWN;
 	return is_named ? VALUE_NAMED : VALUE_UNNAMED;
 }
 

@@ -1,6 +1,8 @@
 /* Reads a JSON object into a struct, using a table that describes the allowed members. */
 #include "json/json-object.h"
 
+#include "base/text.h"
+
 #include <string.h>
 
 struct reading {
@@ -16,13 +18,6 @@ static int report(const struct reading *reading, enum json_fault_kind kind, cons
 	const struct json_fault fault = {kind, name, field, value};
 
 	return reading->reader->fault(reading->reader->context, &fault);
-}
-
-static bool is_word(const char *text, const char *const *words)
-{
-	while (*words && strcmp(*words, text) != 0)
-		words++;
-	return *words != NULL;
 }
 
 static bool is_within(uint64_t number, const struct json_field *field)
@@ -43,7 +38,7 @@ static bool is_allowed(const struct json *value, const struct json_field *field,
 	if (field->type == JSON_ARRAY)
 		return is_within(json_count(value), field);
 	return field->type != JSON_STRING || !field->words ||
-	       is_word(json_string(value), field->words);
+	       text_is_among(json_string(value), field->words, SIZE_MAX);
 }
 
 static void store(

@@ -2,6 +2,7 @@
 #include "base/error.h"
 #include "base/leniency.h"
 #include "base/names.h"
+#include "base/text.h"
 #include "key/words.h"
 
 #include <ctype.h>
@@ -58,11 +59,7 @@ static bool is_spelled_exactly(const struct key_condition *condition)
 {
 	const struct key_words known = key_attribute_words(condition->attribute);
 
-	for (size_t i = 0; i < known.count; i++) {
-		if (strcmp(known.texts[i], condition->text) == 0)
-			return true;
-	}
-	return false;
+	return text_is_among(condition->text, known.texts, known.count);
 }
 
 static int parse_word_value(const char *word, struct key_condition *condition, struct error *err)

@@ -2,6 +2,7 @@
 #include "libraries/java/native/call.h"
 
 #include "base/names.h"
+#include "base/text.h"
 #include "localhsm/application-risk.h"
 
 #include <string.h>
@@ -26,11 +27,6 @@ static const struct {
     {"derive", RISK_REQUEST_CREATE},
     {"unwrap", RISK_REQUEST_CREATE},
 };
-
-static bool starts_with(const char *text, const char *prefix)
-{
-	return strncmp(text, prefix, strlen(prefix)) == 0;
-}
 
 /* A lookup by key reference doesn't count, because it needs no search. */
 static void count_search(const struct call *call, const struct list *conditions)

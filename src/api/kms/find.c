@@ -2,9 +2,8 @@
 #include "api/kms/private.h"
 
 #include "base/error.h"
+#include "base/text.h"
 #include "localhsm/estate.h"
-
-#include <string.h>
 
 int kms_find_key(struct estate *estate, const char *name, enum kms_names names, struct kms_key *key,
     struct error *err)
@@ -15,12 +14,8 @@ int kms_find_key(struct estate *estate, const char *name, enum kms_names names, 
 
 static int check_algorithm(const struct kms_key *key, const char *algorithm, struct error *err)
 {
-	const char *const *algorithms = kms_algorithms(key->spec, key->usage);
-
-	for (size_t i = 0; algorithms[i]; i++) {
-		if (strcmp(algorithms[i], algorithm) == 0)
-			return 0;
-	}
+	if (text_is_among(algorithm, kms_algorithms(key->spec, key->usage), SIZE_MAX))
+		return 0;
 	return error_raise_known(err, ERR_KMS_KEY_USAGE,
 	    "Algorithm %s is incompatible with key spec %s.", algorithm, kms_spec_names[key->spec]);
 }

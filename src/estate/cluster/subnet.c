@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "base/leniency.h"
 #include "base/region.h"
+#include "base/text.h"
 #include "estate/cluster/declared.h"
 #include "localhsm/network.h"
 
@@ -39,10 +40,8 @@ static const char *const regions_up_to_d[] = {"ap-northeast-1", "ca-central-1", 
 
 char network_last_zone(const char *region)
 {
-	for (size_t i = 0; i < ARRAY_LENGTH(regions_up_to_d); i++) {
-		if (strcmp(regions_up_to_d[i], region) == 0)
-			return 'd';
-	}
+	if (text_is_among(region, regions_up_to_d, ARRAY_LENGTH(regions_up_to_d)))
+		return 'd';
 	return (char)('a' + count_zones(region) - 1);
 }
 

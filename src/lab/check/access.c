@@ -2,6 +2,7 @@
 #include "lab/check/access.h"
 
 #include "base/guess.h"
+#include "base/text.h"
 #include "localhsm/api-kms.h"
 
 #include <string.h>
@@ -337,10 +338,8 @@ const char *access_dependent_service(
 
 static bool is_user_of(const struct key_record *key, const char *name)
 {
-	for (size_t i = 0; i < key->n_sharees; i++) {
-		if (strcmp(key->sharees[i], name) == 0)
-			return true;
-	}
+	if (text_is_among(name, key->sharees, key->n_sharees))
+		return true;
 	return key_knows(key, FACT(FACT_OWNER)) && strcmp(key->owner, name) == 0;
 }
 

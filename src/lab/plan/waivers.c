@@ -2,6 +2,7 @@
 #include "lab/plan/private.h"
 
 #include "base/array.h"
+#include "base/text.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -33,11 +34,8 @@ static const struct inventory_user *find_user(const struct plan_side *side, cons
 
 bool plan_user_is_excluded(const struct planner *planner, const char *name)
 {
-	for (size_t i = 0; i < planner->request->n_excluded_users; i++) {
-		if (strcasecmp(planner->request->excluded_users[i], name) == 0)
-			return true;
-	}
-	return false;
+	return text_is_among_any_case(
+	    name, planner->request->excluded_users, planner->request->n_excluded_users);
 }
 
 int plan_check_excluded_users(const struct planner *planner, struct error *err)

@@ -12,6 +12,7 @@
  */
 #include "lab/verify/private.h"
 
+#include "base/text.h"
 #include "localhsm/api-kms.h"
 
 #include <string.h>
@@ -157,11 +158,8 @@ static bool is_inherited(const struct verification *verification, const char *na
 
 	if (!clone->id || strcmp(clone->id, or_empty(verification->destination.id)) != 0)
 		return false;
-	for (size_t i = 0; i < clone->n_users; i++) {
-		if (strcmp(clone->users[i], name) == 0)
-			return true;
-	}
-	return verify_find_user(&verification->plan, name) != NULL;
+	return text_is_among(name, clone->users, clone->n_users) ||
+	       verify_find_user(&verification->plan, name) != NULL;
 }
 
 /* Fails the row of a deleted user whom the clone inherited. report_extra_access() explains why. */
