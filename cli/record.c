@@ -13,10 +13,8 @@
 #include "cli/parse.h"
 #include "cli/shell.h"
 #include "cli/tokenise.h"
-#include "cli/usage.h"
 
 #include <string.h>
-#include <strings.h>
 
 #define ANSWER_MAX 65536
 

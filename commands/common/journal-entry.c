@@ -6,8 +6,6 @@
 #include "localhsm/host.h"
 #include "localhsm/journal.h"
 
-#include <stdio.h>
-
 void record_in_journal(struct command_context *context, const struct command_result *result)
 {
 	const struct journal_entry entry = {

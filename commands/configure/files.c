@@ -7,7 +7,6 @@
  */
 #include "commands/configure/app.h"
 
-#include "base/array.h"
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/files.h"

@@ -3,7 +3,6 @@
 
 #include "base/plural.h"
 #include "base/text.h"
-#include "cli/args.h"
 #include "cli/reply.h"
 #include "commands/common/credentials.h"
 #include "commands/localhsm/app.h"
@@ -14,7 +13,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 enum option { OPT_OUTPUT };
 

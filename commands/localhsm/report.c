@@ -6,7 +6,6 @@
 
 #include "commands/localhsm/commands.h"
 
-#include "base/bytes.h"
 #include "base/error.h"
 #include "cli/args.h"
 #include "cli/reply.h"

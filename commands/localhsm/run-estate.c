@@ -14,7 +14,6 @@
 #include "lab/workspace.h"
 #include "localhsm/config.h"
 #include "localhsm/estate.h"
-#include "localhsm/hsm-rules.h"
 #include "localhsm/snapshot.h"
 
 #include <stdlib.h>

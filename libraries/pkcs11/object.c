@@ -8,7 +8,6 @@
 #include "libraries/pkcs11/usage.h"
 #include "libraries/pkcs11/watch.h"
 #include "localhsm/application-report.h"
-#include "localhsm/client.h"
 #include "localhsm/key-absence.h"
 #include "localhsm/key-search.h"
 

@@ -1,7 +1,6 @@
 /* This file logs failures, and maps each internal error to a PKCS #11 return code and advice. */
 #include "libraries/pkcs11/result.h"
 
-#include "localhsm/config.h"
 #include "base/hints.h"
 #include "base/ports.h"
 #include "libraries/pkcs11/binding.h"

@@ -9,7 +9,6 @@
 
 #include <ctype.h>
 #include <regex.h>
-#include <stdio.h>
 #include <string.h>
 
 #define WITHHELD_MAX 16384

@@ -11,7 +11,6 @@
 #include "crypto/crypto.h"
 #include "localhsm/mtls.h"
 
-#include <string.h>
 #include <sys/stat.h>
 
 #define ANCHOR_FILE_MAX ((size_t)1024 * 1024)

@@ -2,7 +2,6 @@
 #include "localhsm/digest.h"
 
 #include "base/error.h"
-#include "crypto/crypto.h"
 #include "crypto/private.h"
 
 #include <openssl/evp.h>

@@ -4,7 +4,6 @@
  * permission is required.
  */
 #include "base/error.h"
-#include "crypto/crypto.h"
 #include "partition/key/trace.h"
 #include "partition/private.h"
 

@@ -10,7 +10,6 @@
 #include "cli/style/aws/usage.h"
 #include "cli/style/style.h"
 
-#include <ctype.h>
 #include <string.h>
 
 /* The result of classifying one argument as a value or an option. */

@@ -7,7 +7,6 @@
 #include "base/guess.h"
 #include "commands/sdk3/dialect.h"
 #include "commands/sdk3/key_mgmt_util/dialect.h"
-#include "localhsm/client.h"
 #include "localhsm/key-sdk3.h"
 
 static void indent(const struct kmu_app *app, struct reply *reply, unsigned unless)

@@ -5,7 +5,6 @@
 #include "base/error.h"
 #include "base/leniency.h"
 #include "base/ports.h"
-#include "crypto/crypto.h"
 #include "localhsm/api-kms.h"
 #include "store/rows/estate.h"
 

@@ -6,8 +6,6 @@
 
 #include "base/error.h"
 
-#include <string.h>
-
 static const struct {
 	enum error_code code;
 	const char *name;

@@ -4,7 +4,6 @@
 #include "base/error.h"
 #include "base/ports.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 /*

@@ -8,8 +8,6 @@
 
 #include <inttypes.h>
 #include <stdarg.h>
-#include <stdio.h>
-#include <string.h>
 
 #define TEXT_MAX 512
 #define MEMBERS_MAX 16

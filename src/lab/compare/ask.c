@@ -5,8 +5,6 @@
 #include "base/error.h"
 #include "lab/compare/private.h"
 
-#include <string.h>
-
 const char *compare_reason(const struct error *refusal)
 {
 	/*

@@ -5,7 +5,6 @@
 #include "localhsm/config.h"
 #include "localhsm/fault.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 struct hsm_summary {

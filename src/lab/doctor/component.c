@@ -6,7 +6,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 static const struct component cli = {CONFIG_CLI, "configure-" CONFIG_CLI, true};

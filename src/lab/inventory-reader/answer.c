@@ -4,8 +4,6 @@
 #include "base/text.h"
 #include "json/json.h"
 
-#include <stdlib.h>
-
 static bool has(const struct json *object, const char *member)
 {
 	return json_member(object, member) != NULL;

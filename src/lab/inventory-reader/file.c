@@ -8,7 +8,6 @@
 
 #include <fnmatch.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 /*
  * Maximum nesting depth of output. For example, a CI log can contain Ansible output, which contains

@@ -7,8 +7,6 @@
 
 #include "base/files.h"
 
-#include <stdlib.h>
-
 static const char unnamed_folder[] = "cluster/";
 
 void reader_record_description(struct reader_source *source, const struct listed_cluster *cluster)

@@ -5,7 +5,6 @@
 #include "lab/inventory-reader/private.h"
 
 #include <ctype.h>
-#include <stdlib.h>
 
 #define ID_CHARACTERS_MIN 11 /* Minimum length of a cluster ID after its "cluster-" prefix. */
 

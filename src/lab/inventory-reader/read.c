@@ -11,8 +11,6 @@
 #include "base/error.h"
 #include "lab/inventory-reader/sdk3.h"
 
-#include <stdlib.h>
-
 /*
  * Reports paginated output that has no last page. A missing page in the middle can't be detected,
  * because a page doesn't include the token that requested it.

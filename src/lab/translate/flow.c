@@ -7,7 +7,6 @@
 #include "lab/translate/flow.h"
 
 #include <ctype.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define BUDGET ((size_t)1 << 29)

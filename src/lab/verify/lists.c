@@ -8,7 +8,6 @@
 #include "json/json.h"
 #include "localhsm/api-kms.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 /*

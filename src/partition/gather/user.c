@@ -13,7 +13,6 @@
 #include "partition/private.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 struct users {
 	struct gathering *gathering;

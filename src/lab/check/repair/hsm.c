@@ -2,7 +2,6 @@
 #include "lab/check/repair/repair.h"
 
 #include "base/plural.h"
-#include "localhsm/api-kms.h"
 
 #include <string.h>
 

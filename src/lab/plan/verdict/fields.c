@@ -1,8 +1,6 @@
 /* Determines whether the destination keeps each field of the source's DescribeClusters output. */
 #include "lab/plan/private.h"
 
-#include "base/bytes.h"
-
 #include <string.h>
 
 /* Returns a sentence that describes how a field changes, or NULL if the field is preserved. */

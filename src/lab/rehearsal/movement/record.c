@@ -7,8 +7,6 @@
 #include "base/error.h"
 #include "store/rows/trace.h"
 
-#include <stdlib.h>
-
 static void write_cluster(
     const struct movement_site *site, const struct protections *protections, struct bytes *out)
 {

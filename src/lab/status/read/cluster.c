@@ -3,7 +3,6 @@
 
 #include "store/rows/estate.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 static int find_source(struct store *store, struct status_cluster *cluster, struct error *err)
