@@ -70,7 +70,7 @@ bool risk_applies(enum risk risk);
  * and is otherwise "".
  */
 void risk_report(const struct application *application, enum risk risk, const char *label);
-/* Withdraws a warning that was reported without a label. */
+/* Withdraws a warning. 'label' must be the one that the warning was reported with. */
 void risk_withdraw(const struct application *application, enum risk risk, const char *label);
 
 #endif
