@@ -74,10 +74,19 @@ static int read_users(struct command_context *context, const struct args *args,
     struct approvers *users, struct error *err)
 {
 	const unsigned option = args_option(args, "register");
+	size_t n_keys;
+	const char *const *keys = args_list(args, args_option(args, "key"), &n_keys);
 	int rc = 0;
 
 	while (rc == 0 && args_secret_at(args, option, users->count))
 		rc = add_user(users, args_secret_at(args, option, users->count), err);
+	if (rc == 0 && n_keys > 0 && n_keys != users->count)
+		return error_raise(err, ERR_USAGE,
+		    "specify one '--key' option for each '--register' option, in the same order. "
+		    "To "
+		    "generate the keys instead, omit '--key'");
+	for (size_t i = 0; rc == 0 && i < n_keys; i++)
+		rc = given_key_read(keys[i], &users->at[i].key, err);
 	for (size_t i = 0; rc == 0 && i < users->count; i++) {
 		if (users->at[i].password.len == 0)
 			rc = ask_password(context, &users->at[i], err);
@@ -114,7 +123,7 @@ static size_t show_users(
 }
 
 static void show(struct command_context *context, const char *cluster_id,
-    const struct approvers *users, struct reply *reply)
+    const struct approvers *users, bool has_own_keys, struct reply *reply)
 {
 	const struct app *app = context->app;
 	char directory[PATH_MAX];
@@ -127,13 +136,17 @@ static void show(struct command_context *context, const char *cluster_id,
 	reply_string(reply, "cluster-id", cluster_id);
 	registered = show_users(reply, "registered", users, false);
 	(void)show_users(reply, "already-registered", users, true);
-	reply_string(reply, "user-keys", directory);
+	if (!has_own_keys)
+		reply_string(reply, "user-keys", directory);
 	reply_end(reply);
 	context_summarize_after(
 	    context, "Registered %zu signing %s in %s.", COUNTED(registered, "key"), cluster_id);
-	context_hint_after(context,
-	    "To approve an operation, generate a token in an interactive session. Then press "
-	    "Ctrl-Z, run 'localhsm approve <FILE>', and return to the session with 'fg'");
+	context_hint_lines_after(context,
+	    "To approve an operation, generate a token in an interactive session, and press "
+	    "Ctrl-Z. "
+	    "Then run the following command, and return to the session with 'fg':",
+	    has_own_keys ? "\n  localhsm approve <FILE> --key <PEM> --key <PEM>"
+			 : "\n  localhsm approve <FILE>");
 }
 
 int approve_run_register(struct command_context *context, const struct args *args,
@@ -157,9 +170,11 @@ int approve_run_register(struct command_context *context, const struct args *arg
 		rc = approve_register(&lab, cluster_id, users.at, users.count, err);
 	}
 	if (rc == 0)
-		show(context, cluster_id, &users, reply);
-	for (size_t i = 0; i < users.count; i++)
+		show(context, cluster_id, &users, args_has_by_name(args, "key"), reply);
+	for (size_t i = 0; i < users.count; i++) {
 		secret_done(&users.at[i].password);
+		given_key_done(&users.at[i].key);
+	}
 	free(users.at);
 	return rc;
 }

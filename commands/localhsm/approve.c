@@ -31,7 +31,8 @@ static const struct option_spec options[] = {
 	.flags = OPTION_REPEATS,
 	.help =
 	    "Sign with this private key instead of the keys that localhsm has saved. Repeat the "
-	    "option to sign with several keys"},
+	    "option to sign with several keys. With --register, specify one key for each user, in "
+	    "the same order, to register those keys instead of new ones"},
     [OPT_REGISTER] = {.name = "register",
 	.type = OPTION_SECRET,
 	.metavar = "NAME[:PASSWORD]",
@@ -52,6 +53,8 @@ static const struct option_spec options[] = {
 static const struct example examples[] = {
     {"Sign a token with your own key", "approve new.token --key admin.key"},
     {"Create and register a signing key for a user", "approve --register alice:Passw0rd!"},
+    {"Register a user's existing private key",
+	"approve --register admin:Passw0rd! --key admin.key"},
 };
 
 static const struct reply_node name_node = {"", REPLY_STRING};
@@ -73,11 +76,10 @@ static int check(const struct args *args, struct error *err)
 
 	(void)args_list(args, OPT_AS, &names);
 	(void)args_list(args, OPT_KEY, &keys);
-	if (args_has(args, OPT_REGISTER) && (args_has(args, OPT_FILE) || names + keys > 0))
+	if (args_has(args, OPT_REGISTER) && (args_has(args, OPT_FILE) || names > 0))
 		return error_raise(err, ERR_USAGE,
-		    "the argument '--register' cannot be used with a token file, '--as', or "
-		    "'--key'. "
-		    "Repeat '--register' for each user");
+		    "the argument '--register' cannot be used with a token file or '--as'. Repeat "
+		    "'--register' for each user");
 	if (!args_has(args, OPT_REGISTER) && !args_has(args, OPT_FILE))
 		return error_raise(err, ERR_USAGE, "specify a token file to sign, or '--register'");
 	if (names > 0 && keys > names)
@@ -144,7 +146,8 @@ const struct command command_approve = {
 	"session with 'fg'.\n\n"
 	"With --register, the command instead prepares existing admins or crypto users to approve "
 	"operations. It logs in as each user, generates and registers a signing key, and saves the "
-	"private key unencrypted in the estate's directory.",
+	"private key unencrypted in the estate's directory. If the users already have private "
+	"keys, add --key to register those keys instead.",
     .details =
 	"For a quorum token, the command keeps any existing signatures and adds as many as are "
 	"still required. The command signs on behalf of users who are allowed to approve the "
@@ -162,8 +165,10 @@ const struct command command_approve = {
 	"fails before any key is registered. A wrong password counts toward the user's "
 	"lockout. "
 	"A user who has already registered a key keeps that key, and is listed in the "
-	"'already-registered' output field.\n\n"
-	"The private keys are saved unencrypted in the LOCALHSM_HOME directory, as "
+	"'already-registered' output field. However, a key that you specify with --key replaces "
+	"the user's registered key, unless the user has MFA enabled. localhsm doesn't save a copy "
+	"of that key, so specify it again when you sign a token.\n\n"
+	"Generated private keys are saved unencrypted in the LOCALHSM_HOME directory, as "
 	"user-keys/CLUSTER_ID/USERNAME.pem. 'localhsm up', 'localhsm apply', and 'localhsm "
 	"twin' "
 	"save their keys in the same place.\n\n"

@@ -3,12 +3,23 @@
 #define LOCALHSM_LAB_APPROVE_H
 
 #include "base/attributes.h"
+#include "base/bytes.h"
 #include "base/secret.h"
 #include "localhsm/estate.h"
 #include "localhsm/user.h"
 
 struct json;
 struct lab;
+
+/* A private key that was specified with --key. */
+struct given_key {
+	struct secret material;
+	struct bytes spki; /* The public half of the key. */
+};
+
+/* Reads a signing key from a PEM file. Call given_key_done() afterward, even on failure. */
+MUST_CHECK int given_key_read(const char *path, struct given_key *key, struct error *err);
+void given_key_done(struct given_key *key);
 
 struct approve {
 	/* The token file, and the directory that stores the estate. */
@@ -39,19 +50,20 @@ struct approve {
  */
 MUST_CHECK int approve_file(struct estate *estate, struct approve *request, struct error *err);
 
-/* A user for whom approve_register() creates a signing key. */
+/* A user for whom approve_register() registers a signing key. */
 struct approver {
 	char name[USERNAME_MAX + 1];
 	struct secret password;
+	struct given_key key; /* The user's own key, or empty to generate one. */
 	/* The remaining fields are outputs. */
 	enum user_role role;
-	bool had_key; /* True if the user had already registered a key, which is then kept. */
+	bool had_key; /* True if the user keeps a key that was already registered. */
 };
 
 /*
- * Generates, registers, and saves a signing key for each user who has none. All passwords are
- * tried first, so a wrong name or password fails before any key is registered. The cluster must be
- * in lab->config.
+ * Registers each user's own key, or else generates, registers, and saves a key for each user who
+ * has none. All passwords are tried first, so a wrong name or password fails before any key is
+ * registered. The cluster must be in lab->config.
  */
 MUST_CHECK int approve_register(const struct lab *lab, const char *cluster_id,
     struct approver *users, size_t count, struct error *err);

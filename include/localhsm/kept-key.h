@@ -10,10 +10,17 @@
 #include "localhsm/user.h"
 
 struct file_owner;
+struct mfa_change;
 struct user_row;
 
 #define KEPT_KEYS_DIRECTORY "user-keys"
 
+/*
+ * Registers the public half of the private key 'key' for the logged-in user, and logs out. Also
+ * enables MFA, unless 'mfa' is NULL. The key isn't stored.
+ */
+MUST_CHECK int signing_key_register(struct connection *connection, const struct secret *key,
+    const struct mfa_change *mfa, struct error *err);
 /*
  * Logs in as the user, registers a signing key for quorum authentication, and logs out. If 'is_mfa'
  * is true, also enables MFA. A new key pair is generated, unless the user has already registered a

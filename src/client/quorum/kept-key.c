@@ -197,14 +197,29 @@ static int sign_challenges(struct connection *connection, const struct secret *k
 	return rc;
 }
 
+int signing_key_register(struct connection *connection, const struct secret *key,
+    const struct mfa_change *mfa, struct error *err)
+{
+	struct token_proofs proofs = {NULL, 0};
+	struct bytes spki = BYTES_INIT;
+	int rc = crypto_public_of_private(key, &spki, err);
+
+	if (rc == 0)
+		rc = sign_challenges(connection, key, &proofs, err);
+	if (rc == 0)
+		rc = mfa ? connection_change_mfa(connection, mfa, &spki, &proofs, err)
+			 : connection_register(connection, &spki, &proofs, err);
+	token_proofs_done(&proofs);
+	bytes_done(&spki);
+	return rc == 0 ? client_logout(connection, err) : rc;
+}
+
 int kept_key_register(struct connection *connection, const char *home,
     const struct file_owner *owner, const char *username, enum user_role role,
     const struct secret *password, bool is_mfa, struct error *err)
 {
 	const struct mfa_change mfa = {.username = username, .role = role, .password = password};
-	struct token_proofs proofs = {NULL, 0};
 	struct secret key = SECRET_INIT;
-	struct bytes spki = BYTES_INIT;
 	int rc = kept_key_login(connection, home, username, role, password, err);
 
 	if (rc == 0)
@@ -212,19 +227,10 @@ int kept_key_register(struct connection *connection, const char *home,
 	if (rc == 0 && key.len == 0)
 		rc = crypto_generate_plain_rsa(KEY_BITS, &key, err);
 	if (rc == 0)
-		rc = crypto_public_of_private(&key, &spki, err);
-	if (rc == 0)
-		rc = sign_challenges(connection, &key, &proofs, err);
-	if (rc == 0)
-		rc = is_mfa ? connection_change_mfa(connection, &mfa, &spki, &proofs, err)
-			    : connection_register(connection, &spki, &proofs, err);
-	if (rc == 0)
-		rc = client_logout(connection, err);
+		rc = signing_key_register(connection, &key, is_mfa ? &mfa : NULL, err);
 	if (rc == 0)
 		rc = kept_key_write(home, connection->cluster_id, username, &key, owner, err);
-	token_proofs_done(&proofs);
 	secret_done(&key);
-	bytes_done(&spki);
 	return rc;
 }
 

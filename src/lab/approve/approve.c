@@ -27,12 +27,6 @@
 #define CANNOT_SIGN "User %s can't sign the token. %s"
 #define NEW_TOKEN "Generate a new token in an interactive session, and keep that session open"
 
-/* A key that was specified with --key. */
-struct given_key {
-	struct secret material;
-	struct bytes spki; /* The public half of the key. */
-};
-
 struct approval_job {
 	struct approve *request;
 	struct error *err;
@@ -135,7 +129,7 @@ static int read_hsms(struct approval_job *job, struct store *store)
 	return rc;
 }
 
-static int read_key(const char *path, struct given_key *key, struct error *err)
+int given_key_read(const char *path, struct given_key *key, struct error *err)
 {
 	struct secret pem = SECRET_INIT;
 	struct pem_key found;
@@ -152,6 +146,12 @@ static int read_key(const char *path, struct given_key *key, struct error *err)
 		    "genrsa 2048'",
 		    path);
 	return rc;
+}
+
+void given_key_done(struct given_key *key)
+{
+	secret_done(&key->material);
+	bytes_done(&key->spki);
 }
 
 static bool has_key(const struct user_row *user, const void *spki, size_t len)
@@ -437,7 +437,7 @@ int approve_file(struct estate *estate, struct approve *request, struct error *e
 		return error_raise(err, ERR_MEMORY);
 	job.material = &keys[0].material;
 	for (size_t i = 0; rc == 0 && i < request->n_key_paths; i++)
-		rc = read_key(request->key_paths[i], &keys[i], err);
+		rc = given_key_read(request->key_paths[i], &keys[i], err);
 	request->signed_by = json_new_array();
 	request->required = 1;
 	if (stat(request->path, &old) == 0 && !S_ISREG(old.st_mode))
@@ -460,10 +460,8 @@ int approve_file(struct estate *estate, struct approve *request, struct error *e
 	key_object_done(&job.key);
 	free(job.users);
 	secret_done(&job.kept);
-	for (size_t i = 0; i < request->n_key_paths; i++) {
-		secret_done(&keys[i].material);
-		bytes_done(&keys[i].spki);
-	}
+	for (size_t i = 0; i < request->n_key_paths; i++)
+		given_key_done(&keys[i]);
 	free(keys);
 	return rc;
 }

@@ -9,6 +9,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+static bool has_own_key(const struct approver *user)
+{
+	return user->key.material.len > 0;
+}
+
 /* Looks up a user's role. The error doesn't quote the name, because it could be a password. */
 static int find_user(const struct user_view *views, size_t n_views, const char *cluster_id,
     struct approver *user, size_t index, struct error *err)
@@ -23,7 +28,7 @@ static int find_user(const struct user_view *views, size_t n_views, const char *
 			    "User %s can't register a signing key, because the user's role is %s",
 			    user->name, user_role_name(view->role));
 		user->role = view->role;
-		user->had_key = view->quorum == STRATEGY_ENABLED;
+		user->had_key = view->quorum == STRATEGY_ENABLED && !has_own_key(user);
 		return 0;
 	}
 	return error_raisef(err, ERR_LAB,
@@ -59,13 +64,20 @@ static int try_password(const struct lab *lab, struct connection *connection,
 static int register_key(const struct lab *lab, struct connection *connection,
     const struct approver *user, struct error *err)
 {
-	const int rc = estate_bundle_begin(lab->estate, err);
+	int rc = estate_bundle_begin(lab->estate, err);
 
-	return rc != 0 ? rc
-		       : estate_bundle_end(lab->estate,
-			     kept_key_register(connection, lab->home, lab->owner, user->name,
-				 user->role, &user->password, false, err),
-			     err);
+	if (rc != 0)
+		return rc;
+	if (has_own_key(user)) {
+		rc = kept_key_login(
+		    connection, lab->home, user->name, user->role, &user->password, err);
+		if (rc == 0)
+			rc = signing_key_register(connection, &user->key.material, NULL, err);
+	} else {
+		rc = kept_key_register(connection, lab->home, lab->owner, user->name, user->role,
+		    &user->password, false, err);
+	}
+	return estate_bundle_end(lab->estate, rc, err);
 }
 
 typedef int user_step_fn(const struct lab *lab, struct connection *connection,
