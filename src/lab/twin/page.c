@@ -12,7 +12,8 @@ static void put_cluster(struct page *page, const struct listed_cluster *cluster)
 	page_quote(page, cluster->cluster_id);
 	page_say(page, " in ");
 	page_say_visible(page, cluster->region);
-	page_put(page, PAGE_ITEM, ": %s, %s, %zu %s, %zu %s, %zu %s, %zu %s",
+	page_end_block(page, PAGE_ITEM);
+	page_put(page, PAGE_DETAIL, "%s, %s, %zu %s, %zu %s, %zu %s, %zu %s",
 	    hsm_type_name(cluster->type), cluster_mode_name(cluster->mode),
 	    COUNTED(cluster->n_hsms, "HSM"), COUNTED(cluster->n_users, "user"),
 	    COUNTED(cluster->n_keys - cluster->n_refused, "key"),
