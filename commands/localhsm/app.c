@@ -3,12 +3,14 @@
 
 #include "base/error.h"
 #include "cli/args.h"
+#include "commands/common/annotate.h"
 #include "commands/common/journal-entry.h"
 #include "commands/common/naming.h"
 #include "commands/common/roles.h"
 #include "commands/localhsm/commands.h"
 #include "commands/localhsm/removal.h"
 #include "commands/localhsm/environment.h"
+#include "lab/inventory-reader.h"
 #include "localhsm/config.h"
 #include "localhsm/estate.h"
 
@@ -58,6 +60,7 @@ void app_done(struct app *app)
 	/* A command that is refused before it is prepared is not finished either. */
 	aws_settings_done(&app->aws);
 	secret_done(&app->admin_password);
+	cluster_names_done(&app->inventory_names);
 }
 
 /*
@@ -129,6 +132,29 @@ struct lab app_lab(const struct app *app)
 	    .ports = &app->host.ports,
 	    .home = app->host.home.estate,
 	};
+}
+
+const struct cluster_names *app_name_inventory(
+    struct app *app, const struct saved_inventory *saved)
+{
+	/* If memory runs out, the cluster is shown without its name. */
+	for (size_t i = 0; i < saved->n_clusters; i++) {
+		const struct listed_cluster *cluster = &saved->clusters[i];
+
+		(void)cluster_names_add(&app->inventory_names, cluster->cluster_id,
+		    cluster_name_in(cluster->tags, cluster->n_tags));
+	}
+	return &app->inventory_names;
+}
+
+void app_annotate(void *context, const char *text, struct bytes *out)
+{
+	struct app *app = context;
+
+	if (app->inventory_names.count > 0)
+		cluster_names_annotate(&app->inventory_names, text, out);
+	else
+		annotate_clusters(app, text, out);
 }
 
 void app_warn(void *context, const char *text)

@@ -22,17 +22,20 @@
 #include "lab/child.h"
 #include "lab/renewal.h"
 #include "lab/up.h"
+#include "localhsm/cluster-name.h"
 #include "localhsm/host.h"
 
 #include <stdbool.h>
 
 struct error;
+struct saved_inventory;
 
 struct app {
 	/* The open database and client configuration. Both are closed after each command. */
 	struct host host;
 	bool is_unrecorded; /* True if the command is omitted from the journal. */
 	struct renewal renewal;
+	struct cluster_names inventory_names; /* See app_name_inventory(). */
 	/* The value of LOCALHSM_ADMIN_PASSWORD, or empty if the variable is not set. */
 	struct secret admin_password;
 	/*
@@ -72,6 +75,14 @@ MUST_CHECK int app_edit_config(struct app *app, struct error *err);
  * functions. The estate and the configuration must already be open.
  */
 struct lab app_lab(const struct app *app);
+
+/*
+ * Makes the command's hints, warnings, and errors show the names of an inventory's clusters instead
+ * of the estate's. Returns the names, so that a document can show them too.
+ */
+const struct cluster_names *app_name_inventory(
+    struct app *app, const struct saved_inventory *saved);
+void app_annotate(void *context, const char *text, struct bytes *out);
 
 /* The command-line framework calls these functions before and after each command. */
 int app_settings(struct command_context *context, const struct args *args, const char **output,

@@ -113,6 +113,8 @@ static int run(struct command_context *context, const struct args *args, struct 
 	if (rc == 0) {
 		struct output output = output_begin(args, reply);
 
+		if (app->host.estate)
+			output_name_clusters(&output, app->host.estate);
 		if (output.format == OUTPUT_JSON)
 			check_write_json(reply_long_members(reply), &result);
 		else if (output.format == OUTPUT_CSV)

@@ -6,7 +6,6 @@
 #include "cli/reply.h"
 #include "cli/terminal.h"
 #include "commands/common/annotate.h"
-#include "lab/inventory-reader.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -62,18 +61,6 @@ void output_name_clusters(struct output *output, struct estate *estate)
 {
 	if (output->format != OUTPUT_JSON)
 		annotate_read_names(estate, &output->names);
-	output->medium.names = &output->names;
-}
-
-void output_name_saved_clusters(struct output *output, const struct saved_inventory *saved)
-{
-	for (size_t i = 0; i < saved->n_clusters; i++) {
-		const struct listed_cluster *cluster = &saved->clusters[i];
-
-		if (!cluster_names_add(&output->names, cluster->cluster_id,
-			cluster_name_in(cluster->tags, cluster->n_tags)))
-			output->text.failed = true;
-	}
 	output->medium.names = &output->names;
 }
 

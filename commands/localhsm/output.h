@@ -7,8 +7,6 @@
 #include "lab/document.h"
 #include "localhsm/cluster-name.h"
 
-struct saved_inventory;
-
 enum output_format {
 	OUTPUT_TEXT,
 	OUTPUT_MARKDOWN,
@@ -78,12 +76,9 @@ enum output_format output_format(const struct args *args);
  * codes, which screen_wrap() interprets.
  */
 struct output output_begin(const struct args *args, struct reply *reply);
-/*
- * These functions make a document show the names of an estate's or an inventory's clusters next to
- * their IDs. 'estate' may be NULL.
+/* Makes a document show the names of an estate's clusters next to their IDs. 'estate' may be NULL.
  */
 void output_name_clusters(struct output *output, struct estate *estate);
-void output_name_saved_clusters(struct output *output, const struct saved_inventory *saved);
 void output_end(struct output *output, struct reply *reply);
 
 #endif

@@ -217,13 +217,15 @@ static struct plan_request request_of(const struct args *args)
 	};
 }
 
-static void show(const struct plan *plan, struct estate *estate,
-    const struct saved_inventory *saved, const struct args *args, struct reply *reply)
+static void show(
+    const struct plan *plan, const struct app *app, const struct args *args, struct reply *reply)
 {
 	struct output output = output_begin(args, reply);
 
-	output_name_saved_clusters(&output, saved);
-	output_name_clusters(&output, estate);
+	if (inventory_option_path(args, OPT_INVENTORY))
+		output.medium.names = &app->inventory_names;
+	else
+		output_name_clusters(&output, app->host.estate);
 	if (output.format == OUTPUT_JSON)
 		plan_write_json(reply_long_members(reply), plan);
 	else if (output.format == OUTPUT_CSV)
@@ -358,10 +360,11 @@ static int run(struct command_context *context, const struct args *args, struct 
 		rc = plan_from_lists(inventory, &request, &app->host.ports, &saved, &plan, err);
 	else if (rc == 0)
 		rc = plan_in_estate(&app->host, request, &plan, err);
+	(void)app_name_inventory(app, &saved);
 	if (rc == 0 && args_has(args, OPT_RUNBOOK))
 		rc = write_runbook(context, args_text(args, OPT_RUNBOOK), &plan, err);
 	if (rc == 0)
-		show(&plan, app->host.estate, &saved, args, reply);
+		show(&plan, app, args, reply);
 	if (rc == 0)
 		conclude(context, args, &plan);
 	plan_done(&plan);

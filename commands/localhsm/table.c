@@ -1,7 +1,6 @@
 /* localhsm: its commands, in the order of its help. */
 #include "commands/programs.h"
 
-#include "commands/common/annotate.h"
 #include "commands/localhsm/app.h"
 #include "commands/localhsm/aws/call.h"
 #include "commands/localhsm/cluster-choice.h"
@@ -166,7 +165,7 @@ const struct program localhsm = {
     .settings = app_settings,
     .prepare = app_prepare,
     .advise = advise_about_cluster,
-    .annotate = annotate_clusters,
+    .annotate = app_annotate,
     .finish = app_finish,
     .record = app_record,
     .exception_name = aws_exception_name,

@@ -181,12 +181,13 @@ static void show_json(
 	reply_string(reply, "config", config);
 }
 
-static void show(const struct args *args, struct reply *reply, const struct saved_inventory *twin,
-    const char *keys, const char *config)
+static void show(const struct host *host, const struct args *args, struct reply *reply,
+    const struct saved_inventory *twin, const char *keys)
 {
+	const char *config = config_path(host->config);
 	struct output output = output_begin(args, reply);
 
-	output_name_saved_clusters(&output, twin);
+	output_name_clusters(&output, host->estate);
 	if (output.format == OUTPUT_JSON)
 		show_json(reply, twin, keys, config);
 	else
@@ -260,8 +261,7 @@ static int create_twins(struct command_context *context, const struct args *args
 		warn_about_gaps(context, twin, output_is_text(args));
 		twin_client_repair(context, twin);
 		start_journal(context, app->host.estate);
-		show(args, reply, twin, has_user_keys(twin) ? keys : NULL,
-		    config_path(app->host.config));
+		show(&app->host, args, reply, twin, has_user_keys(twin) ? keys : NULL);
 		advise_several(context, app->host.estate, app->host.config, before);
 		conclude(context, twin);
 	}

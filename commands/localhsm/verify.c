@@ -8,6 +8,7 @@
 
 #include "cli/args.h"
 #include "cli/reply.h"
+#include "commands/localhsm/app.h"
 #include "commands/localhsm/inventory-option.h"
 #include "commands/localhsm/output.h"
 #include "localhsm/host.h"
@@ -78,7 +79,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	if (rc != 0)
 		return rc;
 	output = output_begin(args, reply);
-	output_name_saved_clusters(&output, verify_inventory(verification));
+	output.medium.names = app_name_inventory(context->app, verify_inventory(verification));
 	if (output.format == OUTPUT_JSON)
 		verify_write_json(reply_members(reply), verification);
 	else if (output.format == OUTPUT_JUNIT)

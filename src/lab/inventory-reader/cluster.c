@@ -72,10 +72,14 @@ const char *saved_inventory_format_cluster_ids(
     const struct saved_inventory *saved, struct bytes *ids)
 {
 	for (size_t i = 0; i < saved->n_clusters && i < LISTED_MAX; i++) {
-		const char *id = saved->clusters[i].cluster_id;
+		const struct listed_cluster *cluster = &saved->clusters[i];
+		const char *id = cluster->cluster_id;
+		const char *name = cluster_name_in(cluster->tags, cluster->n_tags);
 
 		bytes_append_format(
 		    ids, "%s%s", i > 0 ? ", " : "", *id ? id : "a cluster whose ID is unknown");
+		if (*name != '\0')
+			bytes_append_format(ids, " (%s)", name);
 	}
 	bytes_append_text(ids, saved->n_clusters > LISTED_MAX ? " and more" : "");
 	return bytes_text(ids);

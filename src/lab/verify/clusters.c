@@ -135,9 +135,8 @@ static int check_given_id(const struct verification *verification, struct error 
 		return 0;
 	if (planned || verification->plan.kind == DESTINATION_KMS)
 		return error_raisef(err, ERR_VERIFY,
-		    "This plan already specifies the destination (%s), so omit "
-		    "--destination-cluster-id",
-		    planned ? planned : "KMS");
+		    "This plan already specifies a different destination, so omit "
+		    "--destination-cluster-id");
 	if (!verify_is_plain_word(given) || strcmp(given, verification->source.id) == 0)
 		return error_raisef(err, ERR_VERIFY,
 		    "The value of --destination-cluster-id is invalid or refers to the source "

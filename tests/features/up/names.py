@@ -222,11 +222,48 @@ class NamesTest(LabTest):
                 session.must(f"user create --username {user} --role crypto-user --password {PASSWORD} "
                              "--approval user.token")
 
+    def test_users_register_their_own_keys(self):
+        self.estate.ask("user", "create", "--username", "second", "--role", "admin", "--password", PASSWORD,
+                        as_user=ADMIN)
+        self.estate.shell("openssl genrsa -out admin.key 2048 && openssl genrsa -out second.key 2048")
+        admin, second = (["--register", f"{name}:{PASSWORD}"] for name in ("admin", "second"))
+        self.assertRefused(self.estate.run("localhsm", "approve", *admin, *second, "--key", "admin.key",
+                                           "--key", "missing.key"), re.compile("missing.key"))
+        # The failed command registered nothing. The key that this command generates is then replaced.
+        self.assertEqual(self.localhsm("approve", *admin).data["registered"], ["admin"])
+        keys = ["--key", "admin.key", "--key", "second.key"]
+        self.assertEqual(self.localhsm("approve", *admin, *second, *keys).data["registered"], ["admin", "second"])
+        self.assertEqual(os.listdir(os.path.join(self.estate.home, "user-keys", self.blue)), ["admin.pem"])
+        with lab.LiveSession(self.estate) as session:
+            session.must(LOGIN_ADMIN)
+            session.must("quorum token-sign set-quorum-value --service user --value 2")
+            session.must("quorum token-sign generate --service user --token user.token")
+            self.assertEqual(self.localhsm("approve", "user.token", *keys).data["signed-by"], ["admin", "second"])
+            session.must(f"user create --username bob --role crypto-user --password {PASSWORD} --approval user.token")
+
+    def collect(self, *options):
+        self.estate.write("people", f"admin admin:{PASSWORD}\ncrypto-user alice:{PASSWORD}\n")
+        script = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../../scripts/collect")
+        self.localhsm("run", "--", "sh", script, "--credentials", "people", *options, "inventory")
+
+    def test_messages_show_the_names_in_an_inventory(self):
+        green = self.clone()
+        self.collect("--cluster-id", self.blue, "--cluster-id", green)
+        os.remove(self.estate.path(f"inventory/{self.blue}/keys.json"))
+        # Only the inventory knows the names now.
+        self.rename(self.blue, "other")
+        self.rename(green, "another")
+        inventory = ["--inventory", "inventory"]
+        self.assertIn(f"Warning: {self.blue} (blue): user alice",
+                      self.localhsm("plan", "blue", "green", *inventory, "--runbook", "runbook").stderr)
+        for words in ["check", "red"], ["plan", "blue", "red"]:
+            self.assertIn(f"{self.blue} (blue), {green} (green).", self.estate.run("localhsm", *words, *inventory).data)
+        report = self.estate.run("localhsm", "verify", "--plan", "runbook/plan.json", *inventory, "--output", "text")
+        self.assertRegex(report.stdout, rf"Destination +{green} \(green,")
+
     def make_twin(self):
         """Creates a twin of blue in another estate that uses the same client. Returns its environment and warnings."""
-        self.estate.write("people", f"admin admin:{PASSWORD}\ncrypto-user alice:{PASSWORD}\n")
-        collect = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../../scripts/collect")
-        self.localhsm("run", "--", "sh", collect, "--credentials", "people", "inventory")
+        self.collect()
         other = {"LOCALHSM_HOME": self.estate.path("twin")}
         self.estate.lab_command("set", "password-cost", "fast", env=other)
         return other, self.estate.lab_command("twin", "inventory", "--credentials", "people", env=other).stderr

@@ -288,7 +288,7 @@ void check_write_page(
 	struct page page;
 
 	out->failed = out->failed || !collect_names(report, &names);
-	medium.names = &names;
+	medium.names = medium.names ? medium.names : &names;
 	if (!result->has_passed)
 		tone = PAGE_BAD;
 	if (tone == PAGE_NEUTRAL && result->n_rows[CHECK_OMITTED] == 0)
