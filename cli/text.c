@@ -3,9 +3,9 @@
 
 #include "base/bytes.h"
 #include "base/utf8.h"
+#include "base/wrap.h"
 #include "cli/terminal.h"
 
-#include <stdbool.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -29,26 +29,7 @@ void text_indent(struct bytes *out, size_t count)
 
 void text_wrap(struct bytes *out, const char *text, size_t column, size_t indent)
 {
-	const size_t columns = text_columns();
-	bool first = true;
-
-	for (text += strspn(text, " "); *text != '\0'; text += strspn(text, " ")) {
-		size_t len = strcspn(text, " ");
-		size_t width = utf8_count(text, len);
-
-		if (!first && column + 1 + width > columns) {
-			bytes_append_char(out, '\n');
-			text_indent(out, indent);
-			column = indent;
-		} else if (!first) {
-			bytes_append_char(out, ' ');
-			column++;
-		}
-		bytes_append(out, text, len);
-		column += width;
-		text += len;
-		first = false;
-	}
+	wrap_append(out, text + strspn(text, " "), column, indent, text_columns());
 }
 
 /* Appends one line without its break; returns what follows it. */

@@ -1,7 +1,4 @@
-/*
- * Wraps plain text for a terminal. Words are never split, and each UTF-8 character counts as one
- * column.
- */
+/* Wraps plain text for a terminal, by the rules in base/wrap.h. */
 #ifndef LOCALHSM_CLI_TEXT_H
 #define LOCALHSM_CLI_TEXT_H
 

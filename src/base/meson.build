@@ -35,6 +35,7 @@ sources = files(
   'utf8.c',
   'validation.c',
   'visible.c',
+  'wrap.c',
   'files/files.c',
   'files/read.c',
   'files/refused.c',

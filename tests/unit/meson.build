@@ -4,8 +4,8 @@
 unit_tests = {
   'api': ['api', 'call', 'kms'],
   'base': ['array', 'bytes', 'encoding', 'error', 'files', 'files-draft', 'files-refused', 'hash-table',
-    'names', 'plural', 'pool', 'quoted', 'scratch', 'secret', 'utf8', 'visible'],
-  'cli': ['complete', 'faults', 'fold', 'help', 'man', 'parse', 'reply', 'tokenise'],
+    'names', 'plural', 'pool', 'quoted', 'scratch', 'secret', 'utf8', 'visible', 'wrap'],
+  'cli': ['complete', 'faults', 'help', 'man', 'parse', 'reply', 'tokenise'],
   'client': ['change', 'client', 'crypto', 'gather', 'handle', 'key', 'key-rejections', 'key-replicate', 'mtls',
     'quorum', 'token-file', 'token-proof', 'topology', 'user-replicate', 'wait'],
   'config': ['client-log', 'config'],

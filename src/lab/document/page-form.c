@@ -1,16 +1,10 @@
 /* Implements the escaping and block markup for plain text, Markdown, and HTML. */
 #include "lab/document/page.h"
 
-#include "base/utf8.h"
 #include "base/visible.h"
 
 #include <string.h>
 
-/*
- * Temporarily replaces the spaces in quoted text, so that word wrapping doesn't split the text.
- * User input can't contain this byte, because control characters are escaped first.
- */
-#define HARD_BLANK '\x01'
 #define INDENT "  "
 
 static void append_html(const char *text, struct bytes *out)
@@ -85,7 +79,7 @@ void page_form_quote(enum page_form form, bool in_table, const char *text, struc
 	switch (form) {
 	case PAGE_TEXT:
 		for (size_t i = 0; !in_table && i < visible.len; i++)
-			visible.data[i] = visible.data[i] == ' ' ? HARD_BLANK : visible.data[i];
+			visible.data[i] = visible.data[i] == ' ' ? SCREEN_SPACE : visible.data[i];
 		bytes_append_text(out, bytes_text(&visible));
 		break;
 	case PAGE_MARKDOWN:
@@ -99,25 +93,6 @@ void page_form_quote(enum page_form form, bool in_table, const char *text, struc
 	}
 	out->failed = out->failed || bytes_failed(&visible);
 	bytes_done(&visible);
-}
-
-void page_form_wrap(const char *text, size_t column, size_t indent, size_t width, struct bytes *out)
-{
-	for (bool is_first = true; *text != '\0'; is_first = false) {
-		size_t blanks = strspn(text, " "), len = strcspn(text + blanks, " ");
-		size_t word = utf8_count(text + blanks, len);
-
-		text += blanks;
-		if (!is_first && column + blanks + word > width) {
-			bytes_append_char(out, '\n');
-			column = 0;
-			blanks = indent;
-		}
-		bytes_append_format(out, "%*s", (int)blanks, "");
-		column += blanks + word;
-		for (; len > 0; len--, text++)
-			bytes_append(out, *text == HARD_BLANK ? " " : text, 1);
-	}
 }
 
 /* Prefixes each line with "|" to distinguish quoted output from the rest of the report. */

@@ -9,6 +9,7 @@
 #include "lab/document/page.h"
 
 #include "base/visible.h"
+#include "base/wrap.h"
 #include "localhsm/cluster-name.h"
 
 #include <assert.h>
@@ -267,10 +268,13 @@ static void flush_block(struct page *page, size_t hang)
 {
 	page->out->failed = page->out->failed || page->block.failed;
 	if (page->form == PAGE_TEXT) {
-		size_t column = current_column(page->out);
+		struct bytes *out = page->out;
+		const size_t column = current_column(out), start = out->len;
 
-		page_form_wrap(
-		    bytes_text(&page->block), column, column + hang, page->width, page->out);
+		wrap_append(out, bytes_text(&page->block), column, column + hang, page->width);
+		/* On a terminal, screen_wrap() needs these markers, and replaces them itself. */
+		for (size_t i = start; !page->is_screen && i < out->len; i++)
+			out->data[i] = out->data[i] == SCREEN_SPACE ? ' ' : out->data[i];
 	} else {
 		bytes_append_text(page->out, bytes_text(&page->block));
 	}

@@ -8,7 +8,7 @@
  *
  * Always pass user input, such as key labels, through page_quote() or page_say_visible(), so that
  * it can't be interpreted as markup. Plain text is wrapped to the page width, but quoted text is
- * never split.
+ * never wrapped at its spaces.
  */
 #ifndef LOCALHSM_LAB_DOCUMENT_PAGE_H
 #define LOCALHSM_LAB_DOCUMENT_PAGE_H
@@ -184,12 +184,6 @@ void page_append_colored(struct page *page, enum page_tone tone, const char *tex
 void page_form_say(enum page_form form, const char *text, struct bytes *out);
 /* Appends untrusted text, escaped for the given format. */
 void page_form_quote(enum page_form form, bool in_table, const char *text, struct bytes *out);
-/*
- * Appends plain text with word wrapping. The first line starts at 'column', and continuation lines
- * are indented by 'indent' spaces.
- */
-void page_form_wrap(
-    const char *text, size_t column, size_t indent, size_t width, struct bytes *out);
 /* Appends untrusted lines as a preformatted block. */
 void page_form_lines(enum page_form form, const char *text, struct bytes *out);
 /* Appends the beginning of the document, up to and including the title. */

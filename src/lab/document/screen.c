@@ -2,8 +2,8 @@
 #include "lab/document.h"
 
 #include "base/bytes.h"
-#include "base/text.h"
 #include "base/utf8.h"
+#include "base/wrap.h"
 
 #include <string.h>
 #include <wchar.h>
@@ -41,19 +41,6 @@ static size_t step(const char *text, size_t *column)
 	return len > 0 ? len : 1;
 }
 
-/* Returns the closing quotation mark if 'text' starts a quoted command, and NULL otherwise. */
-static const char *end_of_command(const char *text)
-{
-	const char *end;
-
-	text += *text == '(';
-	if (!starts_with(text, "'localhsm ") && !starts_with(text, "'cloudhsm-cli ") &&
-	    !starts_with(text, "'configure"))
-		return NULL;
-	end = text + 1 + strcspn(text + 1, "'\n");
-	return *end == '\'' ? end : NULL;
-}
-
 /* A unit of wrapping. A quoted command is one word, although it contains spaces. */
 struct word {
 	const char *end;
@@ -63,13 +50,13 @@ struct word {
 
 static struct word read_word(const char *text)
 {
-	const char *command_end = end_of_command(text);
+	const size_t len = wrap_word_length(text);
 	struct word word = {.end = text};
 
-	while ((command_end && word.end < command_end) || !strchr(" \t\n", *word.end))
+	while (word.end < text + len)
 		word.end += step(word.end, &word.width);
-	word.is_whole = command_end || word.width <= WHOLE_WORD_MAX ||
-			memchr(text, '/', (size_t)(word.end - text));
+	word.is_whole =
+	    word.width <= WHOLE_WORD_MAX || memchr(text, ' ', len) || memchr(text, '/', len);
 	return word;
 }
 

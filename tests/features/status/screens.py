@@ -12,7 +12,7 @@ from terminal import Terminal
 LONG_USER = "u" * 31
 LONG_LABEL = "\u6f22\u5b57 " * 8 + "x" * 60
 # Only lines that contain a command or a path may be wider than 80 columns.
-COMMAND = re.compile(r" +((Reproduce +)?\S*(localhsm|cloudhsm-cli) |/\S+$)")
+COMMAND = re.compile(r" +(((Reproduce|Request) +)?\S*(localhsm|cloudhsm-cli) |/\S+$)")
 COLOUR = re.compile(r"\x1b\[[\d;]*m")
 
 
@@ -92,6 +92,17 @@ class ScreenTest(LabTest):
             text = COLOUR.sub("", self.raw("doctor", COLUMNS=columns))
             self.assertIn("'localhsm check'", text)
             self.assertEqual(set(re.findall(r"cluster-\w+", text)) - {"cluster-id"}, {self.cluster})
+
+    def test_no_line_ends_inside_a_quoted_command(self):
+        self.make_trouble()
+        for words, command in ((["check"], "'user change-mfa token-sign'"),
+                               (["plan", self.cluster, "--to", "cluster", "--region", "eu-west-1"], "'localhsm "),
+                               (["up", "--help"], "'cloudhsm-cli key replicate'")):
+            for columns in "20", "47", "80":
+                with self.subTest(words[0], columns=columns):
+                    text = COLOUR.sub("", self.raw(*words, COLUMNS=columns))
+                    self.assertIn(command, text)
+                    self.assertEqual(re.findall(r"(?m)(?:^|[ (])'[^'\n]*$", text), [])
 
     def test_quorum_values_stay_on_one_line(self):
         self.estate.up("officers", "--admins", "2", "--quorum", "2")

@@ -184,7 +184,8 @@ static const struct {
 	size_t column, indent;
 } wraps[] = {
     {"", "", 0, 0},
-    {"a  b", "a b", 0, 0},
+    {" a  b ", "a  b", 0, 0},
+    {"aaaa 'b c'", "aaaa\n  'b c'", 71, 2},
     {"aaaa bbbb", "aaaa\n  bbbb", 72, 2},
     {"aaaa bbbb", "aaaa bbbb", 71, 2},
     {"\xc3\xbc\xc3\xbc\xc3\xbc\xc3\xbc bbbb", "\xc3\xbc\xc3\xbc\xc3\xbc\xc3\xbc bbbb", 71, 2},

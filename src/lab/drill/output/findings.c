@@ -107,7 +107,7 @@ static void put_cause(struct page *page, const struct drill_trial *trial)
 	page_say(page, " (%s)", drill_result_name(trial));
 	page_fact(page, "Trial");
 	if (trial->was_injected && trial->command) {
-		page_quote(page, trial->command);
+		page_quote_command(page, trial->command);
 		page_fact(page, "Request");
 	}
 	if (trial->change) {

@@ -54,7 +54,7 @@ static void put_line(struct page *page, const struct journal_command *command)
 	}
 	bytes_append_format(
 	    &line, "%s%s%s", command->program, command->line[0] ? " " : "", command->line);
-	page_quote(page, bytes_text(&line));
+	page_quote_command(page, bytes_text(&line));
 	page->block.failed = page->block.failed || bytes_failed(&line);
 	bytes_done(&line);
 }
