@@ -50,6 +50,14 @@ with rejected: module.call("C_Finalize", None)
         said = self.summary(NOT_PRIVATE + 'aes({ck.LABEL: b"orders"}); session.find({ck.LABEL: b"Orders"})')
         self.assertRegex(said, r"(?s)1 error.\n\nNote: No key was found.*above first.\n\nError 1 of 1: .*CKA_PRIVATE")
 
+    def test_the_newest_note_comes_first_only_if_it_followed_the_last_error(self):
+        error, older, newer = 'with rejected: session.call("C_SeedRandom", None, 0)\n', *(
+            f'aes({{ck.LABEL: b"{label}"}}); session.find({{ck.LABEL: b"{label.upper()}"}})\n' for label in "ab")
+        for code, order in (error + older + newer, ["B", "Error", "A"]), (older + newer + error, ["Error", "B", "A"]):
+            said = self.summary(code)
+            self.assertEqual(order, re.findall(r'(?m)^(?:Note: [^"]*")?(Error|A|B)\b', said))
+            self.assertEqual(order[0] == "B", "kept running after the last error" in said)
+
     def test_a_note_explains_the_label_only_if_no_session_was_opened(self):
         read = 'module.call("C_GetTokenInfo", module.slots()[0], ck.buffer(bytes(512)))\n'
         self.assertRegex(self.summary(read, prelude=LOAD), r'Note: .* label, which is "hsm1".*\n  Fix: .*"cavium"')
