@@ -69,7 +69,7 @@ static const struct translation {
 	"Log in as the key's owner. Other users can use a shared key, but can't change, wrap, or "
 	"destroy it"},
     {ERR_KEY_TYPE_MISMATCH, CKR_KEY_TYPE_INCONSISTENT},
-    {ERR_KEY_LABEL, CKR_FUNCTION_FAILED, "Set CKA_LABEL to valid UTF-8 text"},
+    {ERR_KEY_LABEL, CKR_FUNCTION_FAILED, "Set CKA_LABEL to text of that length"},
     {ERR_KEY_LIMIT, CKR_DEVICE_MEMORY},
     {ERR_DATA_LENGTH, CKR_DATA_LEN_RANGE},
     {ERR_SIGNATURE, CKR_SIGNATURE_INVALID,

@@ -9,11 +9,13 @@
 static struct result copy_value(
     const CK_ATTRIBUTE *attribute, void *value, size_t size, const char *type)
 {
-	if (!attribute->pValue || attribute->ulValueLen != size)
+	if (!attribute->pValue)
+		return refuse_value("For %s, pValue is NULL" FIX "Point pValue at a %s",
+		    attribute_name(attribute->type).text, type);
+	if (attribute->ulValueLen != size)
 		return refuse_value("%s must be a %s, so its length must be %zu, not %lu" FIX
 				    "Correct the attribute's pValue and ulValueLen",
-		    attribute_name(attribute->type).text, type, size,
-		    attribute->pValue ? attribute->ulValueLen : 0);
+		    attribute_name(attribute->type).text, type, size, attribute->ulValueLen);
 	memcpy(value, attribute->pValue, size);
 	return RESULT_OK;
 }
@@ -73,8 +75,9 @@ static struct result read_type(const CK_ATTRIBUTE *attribute, enum key_type *typ
 struct result template_check_length(const CK_ATTRIBUTE *attribute, CK_ULONG max_len)
 {
 	if (attribute->ulValueLen > 0 && !attribute->pValue)
-		return refuse_value("For %s, pValue is NULL, but ulValueLen is not 0" FIX
-				    "Pass a valid pointer, or set the length to 0",
+		return refuse_value(
+		    "For %s, pValue is NULL, but ulValueLen is not 0" FIX
+		    "Point pValue at the value. For an empty label or ID, set ulValueLen to 0",
 		    attribute_name(attribute->type).text);
 	if (attribute->ulValueLen > max_len)
 		return refuse_value("%s can have at most %lu bytes, not %lu" FIX

@@ -227,11 +227,15 @@ fails_with 'Use PKCS #1 v1.5 or PSS padding' signs second -sigopt rsa_padding_mo
 signs second -sigopt rsa_padding_mode:pkcs1
 fails_with 'Use an empty label' decrypts second -pkeyopt rsa_padding_mode:oaep -pkeyopt rsa_oaep_label:01
 decrypts second -pkeyopt rsa_padding_mode:oaep
+fails_with 'Use OAEP or PKCS #1 v1.5 padding' hsm pkeyutl -decrypt -inkey second.key -pkeyopt rsa_padding_mode:x931 \
+	-in secret
+decrypts second -pkeyopt rsa_padding_mode:pkcs1
 
 step 'cloudhsm-reference-pem'
 key_files second cloudhsm-reference-pem
 signs second
 fails_with 'does not support sha3-256' signs second -sha3-256
+grep -qF 'Use SHA-1, SHA-224, SHA-256, SHA-384, or SHA-512' said || fail "$(cat said)"
 pair p256 cloudhsm-reference-pem ec --curve secp256r1
 signs p256
 pair ed cloudhsm-reference-pem ec --curve ed25519

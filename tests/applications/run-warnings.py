@@ -48,6 +48,19 @@ class RunWarningsTest(RunCase):
         self.assertEqual(["repeated-search", "session-key-leak", "session-leak", "repeated-login"],
                          self.warnings((SEARCHES + KEYS + SESSIONS + LOGINS) * 2))
 
+    def test_following_each_fix_ends_the_warning(self):
+        self.assertEqual([], self.warnings("""
+found = find()
+for _ in range(100):
+    encrypt(found)
+    encrypt(temporary := aes({}))
+    session.call("C_DestroyObject", temporary)
+    encrypt(found, own := module.open())
+    own.call("C_CloseSession")
+in_threads(4, lambda: [encrypt(found, own) for own in [module.open()] * 5])
+session.call("C_Logout")
+"""))
+
     def test_searches_for_many_keys_add_up(self):
         said = self.summary("""
 for number in range(10): aes({ck.LABEL: f"tenant {number}"})

@@ -274,8 +274,12 @@ class CryptoUserTest(RunTest):
             os.makedirs(directory := os.path.join(self.lab.prefix, name))
             self.addCleanup(shutil.rmtree, directory)
         paths = [shutil.copy(os.devnull, os.path.join(self.lab.prefix, file)) for file in files.values()]
-        script = "printenv " + " ".join(f"LOCALHSM_{name}" for name in files)
-        for options in (), ("--fresh",), self.USER:
+        # These variables would hide the system's OpenSSL modules, or break an explicit login in Java.
+        script = ("printenv OPENSSL_ENGINES OPENSSL_MODULES HSM_USER || :\n"
+                  "printenv " + " ".join(f"LOCALHSM_{name}" for name in files))
+        self.estate.lab_command("snapshot", "save", "saved")
+        self.estate.write("empty.json", '{"clusters": []}')
+        for options in (), ("--fresh",), ("--strict",), ("--snapshot", "saved"), ("--apply", "empty.json"), self.USER:
             self.assertEqual(paths, self.script(script, *options).splitlines())
 
 

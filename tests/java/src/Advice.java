@@ -1,6 +1,10 @@
+import com.amazonaws.cloudhsm.jce.provider.CloudHsmCluster;
 import com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider;
+import com.amazonaws.cloudhsm.jce.provider.CloudHsmProviderConfig;
+import com.amazonaws.cloudhsm.jce.provider.CloudHsmServer;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.ObjectOutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.Key;
@@ -15,10 +19,14 @@ import java.security.Security;
 import java.security.Signature;
 import java.security.cert.Certificate;
 import java.security.spec.MGF1ParameterSpec;
+import java.security.spec.PKCS8EncodedKeySpec;
+import java.security.spec.PSSParameterSpec;
+import java.security.spec.X509EncodedKeySpec;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.crypto.Cipher;
+import javax.crypto.KeyAgreement;
 import javax.crypto.KeyGenerator;
 import javax.crypto.Mac;
 import javax.crypto.SecretKey;
@@ -63,6 +71,12 @@ class Advice extends Program {
         attributes();
         aliases();
         certificates();
+        signatures();
+        derivation();
+        keyObjects();
+        builders();
+        told("Don't call login\\(\\)", () -> hsm().login(null, pin("alice:" + PASSWORD)));
+        aes("without login()", false);
         told("new CloudHsmProvider: .*Security.getProvider\\(\"CloudHSM\"\\)", CloudHsmProvider::new);
         same(hsm(), Security.getProvider("CloudHSM"));
     }
@@ -152,6 +166,15 @@ class Advice extends Program {
         gcm.init(Cipher.ENCRYPT_MODE, key, new GCMParameterSpec(128, new byte[0]));
         told("Cipher.doFinal: .*at most 16000 .*Split the data", () -> gcm.doFinal(new byte[32000]));
         gcm.doFinal(new byte[16000]);
+        gcm.update(DATA);
+        told("Call updateAAD before the first update", () -> gcm.updateAAD(DATA));
+        gcm.init(Cipher.ENCRYPT_MODE, key);
+        gcm.updateAAD(DATA);
+        gcm.update(DATA);
+        byte[] authenticated = gcm.doFinal();
+        Cipher opener = cipher(hsm(), GCM, Cipher.DECRYPT_MODE, key, new GCMParameterSpec(128, gcm.getIV()));
+        opener.updateAAD(DATA);
+        same(DATA, opener.doFinal(authenticated));
 
         told("Mac.doFinal: .*Hash the data first", () -> mac(hsm(), "HmacSHA256", key, new byte[32000]));
         mac(hsm(), "HmacSHA256", key, MessageDigest.getInstance("SHA-256").digest(new byte[32000]));
@@ -373,5 +396,72 @@ class Advice extends Program {
         KeyStore loaded = KeyStore.getInstance("CloudHSM");
         loaded.load(new ByteArrayInputStream(file.toByteArray()), PROTECTION);
         same(1, chainLength(loaded, alias));
+    }
+
+    private void signatures() throws Exception {
+        var spec = new PSSParameterSpec("SHA-256", "MGF1", MGF1ParameterSpec.SHA256, 32, 1);
+        Signature pss = Signature.getInstance("RSASSA-PSS", hsm());
+        pss.initSign(rsa.getPrivate());
+        told("Call setParameter with a PSSParameterSpec", () -> {
+            pss.update(DATA);
+            pss.sign();
+        });
+        pss.setParameter(spec);
+        pss.update(DATA);
+        told("Set the parameters before the first update", () -> pss.setParameter(spec));
+        pss.sign();
+
+        Key ec = p256().getPrivate();
+        told("Use a stronger hash function", () -> sign(hsm(), "SHA1withECDSA", ec, DATA));
+        sign(hsm(), "SHA256withECDSA", ec, DATA);
+        told("Set the required KeyAttribute to true when you create the key",
+                () -> sign(hsm(), "SHA256withECDSA", p256("SIGN", false).getPrivate(), DATA));
+        sign(hsm(), "SHA256withECDSA", p256("SIGN", true).getPrivate(), DATA);
+    }
+
+    private void derivation() throws Exception {
+        Key own = p256("DERIVE", true).getPrivate();
+        Key peer = software("EC").getPublic();
+        KeyAgreement agreement = KeyAgreement.getInstance("ECDHwithX963SHA256KDF", hsm());
+        told("Call init first", () -> agreement.doPhase(peer, true));
+        told("requires a KeyAttributesMap", () -> agreement.init(own));
+        agreement.init(own, map("SIZE", 256));
+        told("Call doPhase first", () -> agreement.generateSecret("AES"));
+        told("call doPhase once, with lastPhase true", () -> agreement.doPhase(peer, false));
+        agreement.doPhase(peer, true);
+        String algorithm = told("Call generateSecret\\(\"(\\w+)\"\\)", agreement::generateSecret).group(1);
+        cipher(hsm(), GCM, Cipher.ENCRYPT_MODE, agreement.generateSecret(algorithm), null).doFinal(DATA);
+    }
+
+    private void keyObjects() throws Exception {
+        KeyFactory factory = KeyFactory.getInstance("EC", hsm());
+        told("an X509EncodedKeySpec \\(public keys\\), or a PKCS8EncodedKeySpec",
+                () -> factory.generatePublic(new SecretKeySpec(DATA, "EC")));
+        factory.generatePublic(new X509EncodedKeySpec(software("EC").getPublic().getEncoded()));
+        factory.generatePrivate(new PKCS8EncodedKeySpec(software("EC").getPrivate().getEncoded()));
+        told("Remove the KeyAttribute", () -> generate(hsm(), "AES", "SIZE", 256, "SENSITIVE", false));
+        generate(hsm(), "AES", "SIZE", 256);
+
+        var store = keyStore();
+        told("Store the key's label instead",
+                () -> new ObjectOutputStream(new ByteArrayOutputStream()).writeObject(key));
+        same(key, store.getKey("advice", null));
+        told("Pass a Key object instead", () -> store.setKeyEntry("advice", DATA, null));
+        store.setKeyEntry("advice", key, null, null);
+        told("Use getKey instead of getEntry", () -> store.getEntry("advice:Public", null));
+        same(rsa.getPublic(), store.getKey("advice:Public", null));
+
+        SecretKey small = generate(hsm(), "AES", "SIZE", 128, "LABEL", "alike", "ID", new byte[] {1});
+        aes("alike", false);
+        told("pass more attributes to KeyStoreWithAttributes.getKey", () -> store.getKey("alike", null));
+        same(small, store.getKey(map("LABEL", "alike", "ID", new byte[] {1})));
+    }
+
+    private void builders() {
+        refused(NullPointerException.class, "Call withHostIP before build", () -> CloudHsmServer.builder().build());
+        CloudHsmServer server = CloudHsmServer.builder().withHostIP("10.0.0.1").build();
+        refused(NullPointerException.class, "Call withCluster before build",
+                () -> CloudHsmProviderConfig.builder().build());
+        CloudHsmProviderConfig.builder().withCluster(CloudHsmCluster.builder().withServer(server).build()).build();
     }
 }

@@ -3,6 +3,7 @@ import com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider;
 import java.security.KeyStore;
 import java.util.Collections;
 import java.util.List;
+import javax.security.auth.login.LoginException;
 import localhsm.junit.LocalHsm;
 
 /** Tests closing a provider. Run this program without HSM_USER. */
@@ -27,6 +28,7 @@ class Closing extends Program {
 
     private static CloudHsmProvider loggedIn() throws Exception {
         CloudHsmProvider provider = new CloudHsmProvider();
+        refused(LoginException.class, "Pass one to login", () -> provider.login(null, null));
         provider.login(null, pin("alice:" + PASSWORD));
         return provider;
     }
