@@ -20,16 +20,26 @@ needed_glibc() {
 			-e 's/.*Name: GLIBC_\([0-9.]*\) .*/\1/p' | sort -V | tail -n 1
 }
 
+# copy_copyright FILE COPY: copies a Debian copyright file. Such files refer to common licenses instead of quoting them,
+# so this also copies those licenses to the directory of COPY.
+copy_copyright() {
+	cp -L "$1" "$2" || return
+	grep -o '/usr/share/common-licenses/[A-Za-z0-9.-]*[A-Za-z0-9]' "$1" | sort -u | while read -r text; do
+		[ ! -f "$text" ] || cp -L "$text" "${2%/*}/"
+	done
+}
+
+# add_fetched_license DIRECTORY FILE: copies the license of FILE into DIRECTORY, if fetch-libcrypto.sh downloaded FILE.
+add_fetched_license() {
+	[ -f "${2%/*}/origin" ] && copy_copyright "${2%/*}/copyright" "$1/libssl-dev.txt" || return
+	echo "${2##*/}: licence in libssl-dev.txt, built from the source package $(cat "${2%/*}/origin")" >>"$1/NOTICE"
+}
+
 # add_debian_license DIRECTORY FILE: copies the license of the Debian package that owns FILE into DIRECTORY. FILE is
 # looked up with and without the /usr prefix, because dpkg may record a file in /usr/lib under /lib.
 add_debian_license() {
 	owner=$(dpkg-query --search "$2" "${2#/usr}" 2>/dev/null | sed -n '/^diversion /d; s/: .*//p' | head -n 1)
-	copyright=/usr/share/doc/${owner%:*}/copyright
-	[ -n "$owner" ] && cp -L "$copyright" "$1/${owner%:*}.txt" || return
-	# Debian's copyright files refer to common licenses instead of quoting them, so copy those licenses too.
-	grep -o '/usr/share/common-licenses/[A-Za-z0-9.-]*[A-Za-z0-9]' "$copyright" | sort -u | while read -r text; do
-		[ ! -f "$text" ] || cp -L "$text" "$1/"
-	done
+	[ -n "$owner" ] && copy_copyright "/usr/share/doc/${owner%:*}/copyright" "$1/${owner%:*}.txt" || return
 	# dpkg-query, not the shell, expands the fields in this format.
 	# shellcheck disable=SC2016
 	origin=$(dpkg-query --show --showformat '${source:Package} ${source:Version}' "$owner")
@@ -49,16 +59,16 @@ add_rpm_license() {
 	echo "${2##*/}: licence in $owner.txt, built from the source package $origin" >>"$1/NOTICE"
 }
 
-# add_license DIRECTORY FILE: copies the license of the system library FILE into DIRECTORY, and records the library's
-# source package in NOTICE.
+# add_license DIRECTORY FILE: copies the license of the library FILE into DIRECTORY, and records the library's source
+# package in NOTICE.
 add_license() {
 	if [ ! -f "$1/NOTICE" ]; then
 		system=$(sed -n 's/^PRETTY_NAME="\(.*\)"$/\1/p' /etc/os-release 2>/dev/null) || system=
-		printf '%s\n' 'localhsm is under the licence in LICENSE. It contains these libraries, unchanged. Their source' \
-			"packages are in the archive of ${system:-the system that built it}." '' >"$1/NOTICE"
+		printf '%s\n' 'localhsm is under the licence in LICENSE. It contains these libraries. Except as noted, they are' \
+			"unchanged, and their source packages are in the archive of ${system:-the system that built it}." '' >"$1/NOTICE"
 	fi
 	set -- "$1" "$(realpath -- "$2")"
-	add_debian_license "$@" || add_rpm_license "$@" || {
+	add_fetched_license "$@" || add_debian_license "$@" || add_rpm_license "$@" || {
 		echo "Cannot find the licence of $2: no package of the system has it." >&2
 		return 1
 	}

@@ -36,8 +36,7 @@ jar_native = shared_module('cloudhsm_jce_in_jar',
   link_args: '-Wl,--strip-debug',
   dependencies: [static_crypto, static_sqlite],
   link_with: engine)
-summary('The jar needs', has_archives ? 'only the C library' :
-  'the shared OpenSSL and SQLite, for want of libcrypto.a or libsqlite3.a: scripts/deps build installs them')
+summary('The jar needs', has_archives ? 'only the C library' : 'shared libraries of this system (see the warnings above)')
 
 build_class = configure_file(input: 'Build.java.in', output: 'Build.java', configuration: {
   'VERSION': meson.project_version(),
@@ -51,7 +50,7 @@ jce = custom_target('cloudhsm-jce',
   output: ['cloudhsm-jce-@0@.jar'.format(sdk_version), 'maven'],
   depfile: 'cloudhsm-jce.d',
   command: [find_program('sh'), files('make-jar.sh'), jdk, '@OUTPUT0@', '@DEPFILE@', jar_native, cjson_file,
-    ':'.join(library_archives), sdk_version, meson.project_version(), javac_args, build_class],
+    ':'.join(crypto_archives + sqlite_archives), sdk_version, meson.project_version(), javac_args, build_class],
   depend_files: files('../../packaging/bundle.sh'),
   install: true,
   install_dir: [import('fs').parent(get_option('bindir')) / 'java', get_option('datadir') / 'localhsm'])
