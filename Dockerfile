@@ -1,15 +1,43 @@
-# localhsm in a container: see docs/containers.md. The estate and the client's configuration are in the volume:
+# The default target is the container image, which keeps the estate and the client's configuration in a volume. See
+# docs/containers.md.
 #
 #   docker build -t localhsm .
 #   docker run -it -v lab:/data localhsm
+#
+# The target 'release' exports the tarball and the other release files to a directory. See docs/setup.md.
+#
+#   docker build --target release --output build/dist .
+
+# The tarball must run with glibc 2.34, and the libraries of newer Debian releases don't.
+FROM debian:bookworm-slim AS build-release
+WORKDIR /usr/src/localhsm
+# Install the dependencies first, so that a change to the source code doesn't install them again.
+COPY meson.build ./
+COPY scripts/deps scripts/
+RUN sh scripts/deps build package tarball
+COPY . .
+RUN sh scripts/release /release
+
+FROM scratch AS release
+COPY --from=build-release /release/ /
+
 FROM debian:trixie-slim AS build
 WORKDIR /usr/src/localhsm
+COPY meson.build ./
+COPY scripts/deps scripts/
+RUN sh scripts/deps build package
 COPY . .
 RUN sh scripts/package
 
+# This stage must stay last, because the last stage is the default target.
 FROM debian:trixie-slim
 COPY --from=build /usr/src/localhsm/localhsm_*.deb /tmp/
-RUN apt-get update && apt-get install -y --no-install-recommends /tmp/localhsm_*.deb curl jq libpq5 openssl python3 && \
+# The base image tells dpkg to leave out man pages and documentation, so override that.
+RUN apt-get update && \
+    apt-get install -y --no-install-recommends \
+        -o 'DPkg::Options::=--path-include=/usr/share/man/*' \
+        -o 'DPkg::Options::=--path-include=/usr/share/doc/localhsm/*' \
+        /tmp/localhsm_*.deb curl jq less libpq5 man-db opensc openssl python3 && \
     ls /usr/lib/localhsm/java/cloudhsm-jce-*.jar && \
     rm -r /tmp/localhsm_*.deb /var/lib/apt/lists/* && \
     mkdir -m 1777 /data
