@@ -41,7 +41,7 @@ says 1 'libssl-dev is 1.1.1n, and has to be 3.0 or newer'
 
 # If scripts/deps can't install the packages, it prints the way forward.
 says 1 'Install the equivalent packages'
-says 1 'install the tarball'
+says 1 'docker build --target release'
 tool dnf 'exit 1'
 says 1 'sudo dnf install meson openssl-devel sqlite-devel'
 says 1 "Amazon Linux 2023 and RHEL 9 can't build localhsm"
@@ -50,6 +50,8 @@ says 1 'sqlite-devel clang-tools-extra cppcheck'
 says 1 "The dnf names of these packages aren't known: esbuild"
 groups=(build package)
 says 1 "can't build or install a Debian package"
+groups=(build tarball)
+says 1 'only on Debian 12'
 groups=(build)
 rm "$lab/bin/dnf"
 tool apt-get

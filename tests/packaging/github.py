@@ -120,6 +120,17 @@ class ActionTest(ScriptTest):
         keys.append(self.identify()["key"])
         self.assertEqual(len(set(keys)), 4, keys)
 
+    def test_builds_with_a_newer_jdk_than_that_of_the_job(self):
+        shutil.copy(ROOT / "scripts/package", self.source / "scripts")
+        (self.top / "jdk").mkdir()
+        self.write_script("bin/javac", "echo javac 11.0.25")
+        self.write_script("jdk/javac", "echo javac 17.0.13")
+        self.write_script("source/scripts/deps", f"[ \"$1\" != --jdk ] || echo '{self.top}/jdk'")
+        self.write_script("bin/dpkg-buildpackage", f"javac -version >../{DEB}")
+        self.run_step(ACTION, "Build the package")
+        package = pathlib.Path(self.identify()["directory"], DEB)
+        self.assertEqual(package.read_text(encoding="utf-8"), "javac 17.0.13\n")
+
     def test_failures_stop_the_action(self):
         self.assertIn("must be true or false",
                       self.run_step(ACTION, "Identify the localhsm package", status=1, INPUT_CACHE="yes"))
