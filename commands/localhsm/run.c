@@ -19,6 +19,7 @@
 #include "lab/run-diagnostics.h"
 #include "lab/run.h"
 #include "lab/workspace.h"
+#include "localhsm/cluster-name.h"
 #include "localhsm/host-places.h"
 #include "localhsm/server.h"
 
@@ -411,8 +412,15 @@ static void show_failure(struct command_context *context, const struct error *fa
 	context_advise(context, failure);
 }
 
-static void print_line(void *context, const char *label, const char *text)
+static void print_line(void *to, const char *label, const char *text)
 {
+	struct command_context *context = to;
+	struct app *app = context->app;
+	struct error ignored = ERROR_INIT;
+
+	/* The estate was closed while the command ran, but it has the names of the clusters. */
+	if (!app->host.estate && cluster_id_is_mentioned(text))
+		(void)!host_open_estate(&app->host, false, &ignored);
 	context_say(context, label, text);
 }
 

@@ -8,6 +8,7 @@ from run_case import LOAD, PIN, RunCase
 
 NOT_PRIVATE = "with rejected: aes({ck.PRIVATE: False})\n"
 TEMPORARY = ("--crypto-user", PIN)
+INITIALIZE = 'module.call("C_Initialize", None)'
 
 
 class RunErrorsTest(RunCase):
@@ -32,6 +33,14 @@ with rejected: session.call("C_Encrypt", b"data", 4, ck.buffer(bytes(64)), ctype
                 r"C_GenerateKey returned CKR_ATTRIBUTE_VALUE_INVALID .*2 times.*\n"
                 r"  Cause: .*CKA_PRIVATE.*\n  Fix: .*--private")):
             self.assertRegex(error, pattern)
+
+    def test_a_fix_shows_the_name_of_the_cluster(self):
+        cluster = self.estate.clusters["source"]
+        self.estate.lab_command("cloudhsmv2", "tag-resource", "--resource-id", cluster, "--tag-list",
+                                "Key=Name,Value=blue")
+        self.estate.lab_command("fault", "set", "blue", "--kind", "unreachable")
+        said = self.summary(f"with rejected: {INITIALIZE}", prelude=LOAD.replace(INITIALIZE, ""))
+        self.assertIn(f"Fix: All HSMs in cluster {cluster} (blue) are unreachable", said)
 
     def test_follow_on_errors_are_listed_last_and_survive_truncation(self):
         said = self.summary(NOT_PRIVATE + f"""
