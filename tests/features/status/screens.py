@@ -12,7 +12,7 @@ from terminal import Terminal
 LONG_USER = "u" * 31
 LONG_LABEL = "\u6f22\u5b57 " * 8 + "x" * 60
 # Only lines that contain a command or a path may be wider than 80 columns.
-COMMAND = re.compile(r" +(((Reproduce|Request) +)?\S*(localhsm|cloudhsm-cli) |/\S+$)")
+COMMAND = re.compile(r" +(((Reproduce|Request) +)?\S*(localhsm|cloudhsm-cli) |sh script.sh |/\S+$)")
 COLOUR = re.compile(r"\x1b\[[\d;]*m")
 
 
@@ -115,6 +115,7 @@ class ScreenTest(LabTest):
         text = self.screen("drill", "--", "sh", "script.sh", "w" * 100)
         self.assertRegex(text, r"(?s)\nProblem 1 of .* \(stuck\)\n.* \(silent\)\n.*\nDrill failed: ")
         self.assertRegex(text, r"\n  Reproduce +localhsm drill --only \S+ -- sh script.sh w{100}\n")
+        self.assertRegex(text, r"\n  Command:\s+sh script.sh w{100}\n")
 
     def test_the_audit_log_has_a_line_for_each_event(self):
         self.estate.lab_command("clock", "advance", "--by", "1h")

@@ -152,7 +152,7 @@ static void put_banner(struct page *page, const struct drill_view *view)
 	bytes_clear(&text);
 	drill_append_command(drill, &text);
 	page_say(page, "Command: ");
-	page_quote(page, bytes_text(&text));
+	page_quote_command(page, bytes_text(&text));
 	page->out->failed = page->out->failed || bytes_failed(&text);
 	bytes_done(&text);
 	page_end_block(page, PAGE_PARAGRAPH);
