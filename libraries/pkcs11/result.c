@@ -78,7 +78,7 @@ static const struct translation {
     {ERR_KEY_NOT_DESTROYABLE, CKR_ACTION_PROHIBITED,
 	"Create the key with CKA_DESTROYABLE true. For a token key, you can also change the "
 	"attribute with cloudhsm-cli key set-attribute"},
-    {ERR_KEY_NOT_MODIFIABLE, CKR_ACTION_PROHIBITED, "Create the key with CKA_MODIFIABLE true"},
+    {ERR_KEY_NOT_MODIFIABLE, CKR_ACTION_PROHIBITED, "Set the attribute when you create the key"},
     {ERR_KEY_NOT_EXTRACTABLE, CKR_KEY_UNEXTRACTABLE,
 	"To be able to wrap a key, create it with CKA_EXTRACTABLE true"},
     {ERR_WRAP_TRUSTED, CKR_KEY_NOT_WRAPPABLE,

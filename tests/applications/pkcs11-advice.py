@@ -5,6 +5,7 @@ The cases run in strict mode, so that no advice depends on a leniency.
 """
 
 import ctypes
+import os
 import subprocess
 import unittest
 
@@ -113,6 +114,23 @@ class AdviceTest(AdviceCase):
                     ({ck.EXTRACTABLE: False}, "with CKA_EXTRACTABLE true", {ck.EXTRACTABLE: True}))
         self.follow(lambda more: session.call("C_DestroyObject", self.aes(more)),
                     ({DESTROYABLE: False}, "with CKA_DESTROYABLE true", {DESTROYABLE: True}))
+
+    def test_unmodifiable_keys(self):
+        key, label = self.aes({ck.MODIFIABLE: False}), {ck.LABEL: b"new"}
+        # Strict mode would reject the call before it looks at the key.
+        self.estate.lab_command("set", "strict", "off")
+        try:
+            self.instead(lambda: self.session.call("C_SetAttributeValue", key, ck.template(label), 1),
+                         "Set the attribute when you create the key")
+        finally:
+            self.estate.lab_command("set", "strict", "on")
+        self.assertEqual(b"new", self.session.get(self.aes({ck.MODIFIABLE: False, **label}), ck.LABEL))
+
+    def test_data_objects(self):
+        session = self.session
+        self.instead(lambda: session.create({ck.CLASS: 0, ck.VALUE: b"secret"}), "encrypt it with an HSM key")
+        stored = session.run("Encrypt", used := p.gcm(), self.key, b"secret")
+        self.assertEqual(b"secret", session.run("Decrypt", p.gcm(used.iv.raw), self.key, stored))
 
     def test_encryption_parameters(self):
         zeros = "pIv points to 12 bytes of zeros"
@@ -363,6 +381,13 @@ class AdviceTest(AdviceCase):
         self.assertEqual(b"\1", session.get(self.aes({ck.ENCRYPT: True}), ck.ENCRYPT))
         self.instead(lambda: session.call("C_SeedRandom", b"seed", 4), "C_GenerateRandom doesn't need a seed")
         session.call("C_GenerateRandom", buffer(bytes(4)), 4)
+        slot = self.module.slots()[0]
+        self.instead(lambda: self.module.call("C_WaitForSlotEvent", 0, out, None), "every slot always has a token")
+        self.instead(lambda: self.module.call("C_InitToken", slot, b"pin", 3, b" " * 32), "Remove the call")
+        self.assertIn(self.key, self.module.open().find({}))
+        for function in "C_GetFunctionStatus", "C_CancelFunction":
+            self.instead(lambda: session.call(function), "no function runs in the background")
+        self.assertEqual(16, len(session.run("Encrypt", Mechanism(p.ECB), self.key, bytes(16))))
 
         self.instead(lambda: session.call("C_SignRecoverInit", None, private), "Use C_Sign and C_Verify")
         self.verify(Mechanism(p.ECDSA), public, bytes(32), session.run("Sign", Mechanism(p.ECDSA), private, bytes(32)))
@@ -446,6 +471,16 @@ class LoginTest(AdviceCase):
         self.instead(lambda: session.login(p.PIN), "or call C_Logout first")
         session.call("C_Logout")
         self.follow(session.login, (PASSWORD, "a PIN of the form <username>:<password>", p.PIN))
+
+    def test_a_search_may_need_a_login(self):
+        def search(*options):
+            return self.estate.run("localhsm", "run", "--guess", "PKCS11_SEARCH_BEFORE_LOGIN", "--", "pkcs11-tool",
+                                   "--module", os.environ["LOCALHSM_TEST_PKCS11"], "--list-objects", *options)
+
+        self.estate.run("configure-pkcs11", "--disable-certificate-storage", check=True)
+        self.addCleanup(self.estate.run, "configure-pkcs11", "--enable-certificate-storage", check=True)
+        self.assertIn("Call C_Login before you search", search().stderr)
+        self.assertEqual(0, search("--login", "--pin", p.PIN).status)
 
     def test_only_the_owner_can_destroy_a_key(self):
         self.estate.ask("key", "generate-symmetric", "aes", "--label", "shared", "--key-length-bytes", "16",

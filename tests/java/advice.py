@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Follows the advice that the JCE provider, the summary of 'localhsm run', and localhsm-jce(7) give to Java users."""
 
+import os
 import re
 import shlex
 import unittest
@@ -45,7 +46,7 @@ class Advice(JavaTest):
     def test_advice_that_changes_code(self):
         self.start("hsm2m")
         self.estate.lab_command("set", "strict", "on")
-        self.java("Advice", env={**USER, **ALICE})
+        self.java("Advice", env={**USER, **ALICE, "LOCALHSM_TEST_PKCS11": os.environ["LOCALHSM_TEST_PKCS11"]})
 
     def test_advice_that_enables_options(self):
         self.start("hsm2m")

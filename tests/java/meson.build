@@ -39,6 +39,7 @@ test('java/jce/settings', python, args: [files('jce.py'), 'Settings'], depends: 
   env: java_env, suite: ['applications', 'long', 'thorough'], timeout: 240)
 unsanitized += [['its scripts would preload the sanitizer into every program, not only the JVM', ['java/jce/advice']]]
 if not is_sanitized
-  test('java/jce/advice', python, args: files('advice.py'), depends: [programs, jce, java_programs],
-    env: java_env, suite: ['applications', 'long', 'thorough'], timeout: 240)
+  test('java/jce/advice', python, args: files('advice.py'), depends: [programs, jce, java_programs, pkcs11_module],
+    env: java_env + {'LOCALHSM_TEST_PKCS11': pkcs11_module.full_path()},
+    suite: ['applications', 'long', 'thorough'], timeout: 240)
 endif

@@ -13,6 +13,7 @@ import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.KeyStore;
 import java.security.MessageDigest;
+import java.security.Provider;
 import java.security.PublicKey;
 import java.security.SecureRandom;
 import java.security.Security;
@@ -68,6 +69,7 @@ class Advice extends Program {
         algorithmNames();
         unnamedProvider();
         softwareKeys();
+        keysOfAnotherToken();
         attributes();
         aliases();
         certificates();
@@ -302,6 +304,20 @@ class Advice extends Program {
         told("second argument of Mac.getInstance", () -> Mac.getInstance("HmacSHA256").init(key));
         mac(provider, "HmacSHA256", key, DATA);
         Security.addProvider(provider);
+    }
+
+    private void keysOfAnotherToken() throws Exception {
+        Provider other = Security.getProvider("SunPKCS11").configure("--name=other\nlibrary="
+                + System.getenv("LOCALHSM_TEST_PKCS11")
+                + "\nattributes(generate, *, CKK_AES) = { CKA_ENCRYPT = true }");
+        KeyStore.getInstance("PKCS11", other).load(null, ("alice:" + PASSWORD).toCharArray());
+        KeyGenerator generator = KeyGenerator.getInstance("AES", other);
+        generator.init(256);
+        SecretKey foreign = generator.generateKey();
+        String transformation = "AES/ECB/NoPadding";
+        told("Use the key with the provider that created it",
+                () -> cipher(hsm(), transformation, Cipher.ENCRYPT_MODE, foreign, null));
+        same(16, cipher(other, transformation, Cipher.ENCRYPT_MODE, foreign, null).doFinal(new byte[16]).length);
     }
 
     private void softwareKeys() throws Exception {
