@@ -12,18 +12,9 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <malloc.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-/*
- * These constants describe glibc's per-thread cache of freed memory (tcache). It keeps 7 blocks of
- * each size up to 1,040 bytes, in steps of 16 bytes.
- */
-#define CACHED_BLOCKS 7
-#define CACHED_SIZE 1040
-#define CACHED_STEP 16
 
 /* Enough for the history search prompt and libedit's longest search pattern (1,024 characters). */
 #define SEARCH_PROMPT_MAX 1040
@@ -33,6 +24,13 @@
 
 #define CTRL_V L'\026'
 #define CTRL_X L'\030'
+
+static _Thread_local bool is_wiping;
+
+bool edit_is_wiping(void)
+{
+	return is_wiping;
+}
 
 struct edit *edit_of(EditLine *el)
 {
@@ -310,7 +308,9 @@ static enum input_result edit_read(
 	 */
 	el_set(edit->el, EL_PREP_TERM, 1);
 	is_typed_ahead = keyboard_resume(&edit->keyboard);
+	is_wiping = true;
 	result = edit_line(edit, line);
+	is_wiping = false;
 	if (result == INPUT_LINE && is_typed_ahead && line->len == TERMINAL_LINE_MAX) {
 		input->exceeded = TERMINAL_LINE_MAX - 1;
 		return INPUT_TOO_LONG;
@@ -346,47 +346,14 @@ static void edit_save(struct input *input, const char *line)
 		history_save(path, line);
 }
 
-#ifdef M_PERTURB
-/*
- * Makes glibc overwrite all memory that is freed from now on. glibc skips blocks that go into its
- * per-thread cache, so this function first fills that cache.
- */
-static void begin_wiping(void)
-{
-	/* The array is volatile so that the compiler can't optimize away malloc() and free(). */
-	void *volatile blocks[CACHED_BLOCKS];
-
-	for (size_t size = 1; size <= CACHED_SIZE; size += CACHED_STEP) {
-		for (size_t i = 0; i < CACHED_BLOCKS; i++)
-			blocks[i] = malloc(size);
-		for (size_t i = 0; i < CACHED_BLOCKS; i++)
-			free(blocks[i]);
-	}
-	mallopt(M_PERTURB, 1);
-}
-
-static void end_wiping(void)
-{
-	mallopt(M_PERTURB, 0);
-}
-#else
-static void begin_wiping(void)
-{
-}
-
-static void end_wiping(void)
-{
-}
-#endif
-
 /* Destroys the libedit instance and wipes its memory, which contains copies of the input line. */
 static void end_editing(struct edit *edit)
 {
 	/* Turn off edit mode first, or el_end() would discard input that was typed ahead. */
 	el_set(edit->el, EL_EDITMODE, 0);
-	begin_wiping();
+	is_wiping = true;
 	el_end(edit->el);
-	end_wiping();
+	is_wiping = false;
 	tcsetattr(STDIN_FILENO, TCSADRAIN, &edit->terminal);
 	edit->el = NULL;
 	secret_done(&edit->killed);
