@@ -31,6 +31,15 @@ static bool is_preferred_provider(void)
 	return is_ours;
 }
 
+static bool has_engine(UNUSED const EC_KEY *key)
+{
+#if OPENSSL_VERSION_MAJOR >= 4 /* OpenSSL 4 has no engines. */
+	return false;
+#else
+	return EC_KEY_get0_engine(key) != NULL;
+#endif
+}
+
 /*
  * Intercepts ECDSA_sign(), and signs in the HSM only for calls from the EVP API. We recognize those
  * calls because they pass the hash function's NID in 'type'. OpenSSL's default provider and most
@@ -46,7 +55,7 @@ static int sign(int type, const unsigned char *hash, int len, unsigned char *der
 	uint64_t number;
 	int written;
 
-	if (!digest || !der || EC_KEY_get0_engine(key) || !ec_is_reference(key, &number) ||
+	if (!digest || !der || has_engine(key) || !ec_is_reference(key, &number) ||
 	    !is_preferred_provider())
 		return sign_guarded(type, hash, len, der, der_len, inverse, r, key);
 	if (hsm_result(request_find_hash(EVP_MD_get0_name(digest), &function, &err), &err))

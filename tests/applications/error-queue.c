@@ -12,12 +12,15 @@
 #include "libraries/pkcs11/cryptoki.h"
 
 #include <dlfcn.h>
-#include <openssl/engine.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/provider.h>
 #include <stdbool.h>
 #include <string.h>
+
+#ifndef OPENSSL_NO_ENGINE
+#include <openssl/engine.h>
+#endif
 
 #define TEXT "of the application"
 /* Checks that the condition is true, and that evaluating it leaves the error queue unchanged. */
@@ -150,6 +153,7 @@ static void use_reference(void)
 	BIO_free(file);
 }
 
+#ifndef OPENSSL_NO_ENGINE
 static void use_engine(const char *path)
 {
 	ENGINE *engine = ENGINE_by_id("dynamic");
@@ -160,6 +164,7 @@ static void use_engine(const char *path)
 	use_reference();
 	ENGINE_free(engine);
 }
+#endif
 
 static void use_provider(const char *path)
 {
@@ -177,8 +182,10 @@ int main(int argc, char **argv)
 	entries = (int)strtol(argv[1], NULL, 10);
 	if (strcmp(argv[2], "pkcs11") == 0)
 		use_pkcs11(argv[3]);
+#ifndef OPENSSL_NO_ENGINE
 	else if (strcmp(argv[2], "engine") == 0)
 		use_engine(argv[3]);
+#endif
 	else
 		use_provider(argv[3]);
 	return 0;

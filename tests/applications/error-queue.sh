@@ -8,7 +8,7 @@ program=$(realpath -- "$1")
 for entries in 0 3; do
 	step "$entries entries"
 	"$program" $entries pkcs11 "$MODULE"
-	"$program" $entries engine "$LOCALHSM_TEST_ENGINE"
+	[ -z "${LOCALHSM_TEST_ENGINE-}" ] || "$program" $entries engine "$LOCALHSM_TEST_ENGINE"
 	"$program" $entries provider "$LOCALHSM_TEST_PROVIDER"
 done
 

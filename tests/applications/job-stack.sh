@@ -16,8 +16,8 @@ uses() {
 }
 
 localhsm snapshot save saved >/dev/null
-for library in provider engine; do
-	if [ $library = engine ]; then
+for library in provider ${LOCALHSM_TEST_ENGINE:+engine}; do
+	if [ "$library" = engine ]; then
 		providers default
 		add_engine default_algorithms=ALL
 	fi

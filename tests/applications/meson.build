@@ -56,15 +56,13 @@ if 'engine' in openssl_modules and not is_sanitized
   test('runbooks/published/classic-ca', bash, args: [tests / 'runbooks' / 'published.sh', 'classic-ca'],
     depends: openssl_tested, env: openssl_env, suite: ['runbooks', 'long'], timeout: 120)
 endif
-if 'engine' in openssl_modules
-  foreach name : ['error-queue', 'exit-handler', 'reference-bypass']
-    helper = executable(name, name + '.c',
-      dependencies: [openssl, p11_kit.partial_dependency(compile_args: true, includes: true),
-        cc.find_library('dl', required: false)])
-    test('applications' / name, bash, args: [files(name + '.sh'), helper, get_option('b_sanitize')],
-      depends: openssl_tested, env: openssl_env, suite: ['applications', 'openssl'], timeout: 180)
-  endforeach
-endif
+foreach name : ['error-queue', 'exit-handler', 'reference-bypass']
+  helper = executable(name, name + '.c',
+    dependencies: [openssl, p11_kit.partial_dependency(compile_args: true, includes: true),
+      cc.find_library('dl', required: false)])
+  test('applications' / name, bash, args: [files(name + '.sh'), helper, get_option('b_sanitize')],
+    depends: openssl_tested, env: openssl_env, suite: ['applications', 'openssl'], timeout: 180)
+endforeach
 if 'engine' in openssl_modules and has_archives
   test('applications/own-libcrypto', bash,
     args: [files('own-libcrypto.sh'), executable('own-libcrypto', 'reference-bypass.c',
@@ -72,7 +70,7 @@ if 'engine' in openssl_modules and has_archives
     depends: openssl_tested, env: openssl_env, suite: ['applications', 'openssl'], timeout: 180)
 endif
 unsanitized += [['a sanitizer makes the frames larger', ['applications/job-stack']]]
-if 'engine' in openssl_modules and not is_sanitized
+if not is_sanitized
   test('applications/job-stack', bash,
     args: [files('job-stack.sh'), executable('job-stack', 'job-stack.c', dependencies: openssl)],
     depends: openssl_tested, env: openssl_env, suite: ['applications', 'openssl'], timeout: 180)

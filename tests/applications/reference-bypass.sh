@@ -14,6 +14,8 @@ use() {
 # never_wrong [TEXT...]: fails if any operation returns a wrong result, or if any TEXT is missing from the output.
 never_wrong() {
 	{ use ec && use rsa; } >results 2>errors || fail "$(cat hsm.cnf errors)"
+	# localhsm-openssl(7) describes this exception. OpenSSL 4 forgets that a wrapped EC_KEY had no public point.
+	[[ $(openssl version) == 'OpenSSL 3.'* ]] || sed -i '/^ec.key.bare /s/ wrapped=wrong//' results
 	! grep -q =wrong results || fail "$(cat hsm.cnf results)"
 	for text; do
 		grep -qF -- "$text" results errors || fail "no '$text' in $(cat hsm.cnf results errors)"
@@ -38,7 +40,7 @@ openssl ec -in ec.key -conv_form compressed -param_enc explicit -out ec.key.expl
 # Make the legacy provider available, because python3-cryptography loads it.
 ln -s "$(openssl info -modulesdir)/legacy.so" "$OPENSSL_MODULES"
 # Create a real key whose private value is so small that it could be mistaken for a key reference.
-/usr/bin/python3 - >short.key <<'END'
+env -u OPENSSL_MODULES /usr/bin/python3 - >short.key <<'END'
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 key = ec.derive_private_key(7, ec.SECP256R1())
@@ -46,6 +48,10 @@ print(key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption()).decod
 END
 openssl pkey -in short.key -pubout -out short.pub
 openssl ec -in short.key -conv_form compressed -param_enc explicit -out short.key.explicit
+
+# Python can load the provider only if it uses the same OpenSSL, and if the build has no sanitizer.
+python_openssl=$(/usr/bin/python3 -c 'import ssl; print(ssl.OPENSSL_VERSION)')
+[[ $sanitizers == none && $(openssl version) == *"$python_openssl"* ]] && uses_python=true || uses_python=false
 
 step 'without a library, only cloudhsm-reference-pem is safe'
 providers default
@@ -65,7 +71,7 @@ for order in default,cloudhsm cloudhsm,default; do
 	grep -qF 'short.key.explicit sign=good' said || fail "$(cat said)"
 	CLOUDHSM_PIN='' never_wrong 'ec.key sign=error'
 	LOCALHSM_HOME=$lab/none never_wrong 'localhsm up'
-	[ "$sanitizers" != none ] || OPENSSL_CONF=$PWD/hsm.cnf /usr/bin/python3 - <<-'END'
+	! $uses_python || OPENSSL_CONF=$PWD/hsm.cnf /usr/bin/python3 - <<-'END'
 		from cryptography.exceptions import InternalError
 		from cryptography.hazmat.primitives import hashes, serialization
 		from cryptography.hazmat.primitives.asymmetric import ec
@@ -85,6 +91,9 @@ never_wrong 'sign=good legacy=error agree=error wrapped=good'
 query provider=default
 never_wrong 'ec.key sign=error legacy=error agree=error wrapped=error' '--encoding cloudhsm-reference-pem'
 says 'sign=good legacy=good agree=good' use short
+
+# OpenSSL 4 has no engines.
+[ -n "${LOCALHSM_TEST_ENGINE-}" ] || exit 0
 
 step 'both libraries'
 add_engine default_algorithms=RSA

@@ -9,10 +9,11 @@ way=$1
 export PATH=$PATH:/usr/sbin CLOUDHSM_PIN=$PIN OPENSSL_ENGINES=$lab/modules OPENSSL_MODULES=$lab/modules
 mkdir "$lab/modules"
 
-# providers NAME...: writes an OpenSSL configuration that activates these providers in the given order.
+# providers NAME...: writes an OpenSSL configuration that activates these providers in the given order. Without
+# the setting 'extensions', 'openssl x509' in OpenSSL 4.0 would read 'openssl_conf' as a certificate extension.
 providers() {
-	printf '%s\n' 'openssl_conf = init' '[req]' 'distinguished_name = dn' '[dn]' '[init]' 'providers = all' '[on]' \
-		'activate = 1' '[all]' "${@/%/ = on}" >hsm.cnf
+	printf '%s\n' 'openssl_conf = init' 'extensions = empty' '[req]' 'distinguished_name = empty' '[empty]' '[init]' \
+		'providers = all' '[on]' 'activate = 1' '[all]' "${@/%/ = on}" >hsm.cnf
 }
 
 # add_engine SETTING: adds the CloudHSM engine, with the given setting, to the OpenSSL configuration.

@@ -14,7 +14,6 @@ foreach name, arguments : {
   'error_texts': [],
   'headers': cc.cmd_array() + include_path,
   'includes': [],
-  'openssl_4': cc.cmd_array() + include_path,
   'raised_errors': meson.project_build_root(),
   'sources': [],
   'symbols': libraries,
