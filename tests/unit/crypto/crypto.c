@@ -122,7 +122,7 @@ START_TEST(password_verifier_of_nothing)
 }
 END_TEST
 
-static const unsigned char seal_key[32] = "0123456789abcdef0123456789abcdef";
+static const unsigned char seal_key[] = "0123456789abcdef0123456789abcdef";
 
 /* Lengths around the block length. */
 static const size_t seal_lengths[] = {0, 1, 15, 16, 17, 1000};
