@@ -12,6 +12,8 @@ fi
 tree=$(CDPATH='' cd -- "$(dirname -- "$0")/../.." && pwd)
 work=$(realpath -m -- "$1")
 mkdir -p "$work"
+# A command that wraps Meson and Ninja in build_with and run_tests.
+launcher=
 
 # skip REASON: ends the step with the exit status of a skipped test.
 skip() {
@@ -36,3 +38,23 @@ from_conda() (
 	micromamba create --quiet --yes --prefix "$prefix" --override-channels --channel conda-forge "$@" &&
 		echo "$*" >"$prefix/conda-arguments"
 )
+
+# build_with OPTION...: builds localhsm and its tests in $work/build, and treats warnings as errors. It optimizes,
+# because GCC reports some warnings only then. An earlier build is reused if it has the same sources and options.
+build_with() {
+	set -- "$work/build" "$tree" -Dtests=true -Dshare-crypto=true -Dwerror=true -Ddebug=false -Doptimization=2 "$@"
+	if ! grep -sqxF -- "$*" "$work/build/test-options"; then
+		rm -rf "$work/build"
+		$launcher meson setup "$@"
+		echo "$*" >"$work/build/test-options"
+	fi
+	$launcher ninja -C "$work/build" -j "$(nproc)" -k 0
+}
+
+# run_tests OPTION...: runs the tests that the options of `meson test` select in $work/build, and prints their summary.
+run_tests() {
+	rm -f "$work/build/meson-logs/testlog"*
+	status=0
+	CK_TIMEOUT_MULTIPLIER=10 $launcher meson test -C "$work/build" --no-rebuild --timeout-multiplier 10 "$@" || status=$?
+	cat "$work/build/meson-logs/testlog"*.json | python3 "$tree/tests/runner/summary.py" && return "$status"
+}

@@ -4,7 +4,7 @@
 # scripts/test sources this file and shares its variables and functions with it. When a part passes, its results are
 # saved in $builds/release. They stay valid until a file in the source tree changes.
 
-release_parts='sanitize-all tsan-all analyze seeds own-crypto fuzz'
+release_parts='sanitize-all tsan-all analyze seeds own-crypto fuzz portability'
 release_records=$builds/release
 
 # These tests use $LOCALHSM_TEST_SEED to choose random operations.
@@ -56,6 +56,32 @@ run_fuzz() (
 	processes=$jobs
 	check sanitize --suite fuzz --test-args "-runs=-1 -max_total_time=$fuzz_seconds -seed=$(choose_seed)"
 )
+
+# run_step SCRIPT: runs a script in tests/portability, and records it as one test. Its output is also saved in a log.
+run_step() {
+	step=portability/${1##*/}
+	title "Running $step in $builds/$step"
+	mkdir -p "$builds/$step"
+	step_started=$(date +%s)
+	echo FAIL >"$scratch/step-result"
+	{
+		status=0
+		"$1" "$builds/$step" </dev/null 2>&1 || status=$?
+		case $status in
+		0) echo OK >"$scratch/step-result" ;;
+		77) echo SKIP >"$scratch/step-result" ;;
+		esac
+	} | tee "$builds/$step.log"
+	jq --compact-output --raw-input --slurp --arg name "$step" --arg result "$(cat "$scratch/step-result")" \
+		--argjson duration $(($(date +%s) - step_started)) '{$name, $result, $duration, stdout: .}' \
+		"$builds/$step.log" >>"$results" || record_failure "$step"
+}
+
+run_portability() {
+	for script in "$root"/tests/portability/*; do
+		run_step "$script" || true
+	done
+}
 
 is_release_part() {
 	case " $release_parts " in

@@ -172,7 +172,7 @@ class UnavailablePackageTest(unittest.TestCase):
             return {name: probe for name, *probe in map(str.split, listed.splitlines())}
 
         required = {"check", "postgresql", *probes("build")}
-        for name, probe in probes("test", "postgres", "browser", "static").items():
+        for name, probe in probes("test", "postgres", "browser", "static", "portability").items():
             if name not in required and name not in stub_packages.CONTENTS:
                 self.assertIn(name, probe, f"add the programs and modules of {name} to stub_packages.CONTENTS")
 
@@ -229,7 +229,7 @@ class ReleaseTest(unittest.TestCase):
         : >"$results"
         run_release
     """
-    PARTS = ["sanitize-all", "tsan-all", "analyze", "seeds", "own-crypto", "fuzz"]
+    PARTS = ["sanitize-all", "tsan-all", "analyze", "seeds", "own-crypto", "fuzz", "portability"]
 
     def setUp(self):
         self.root = pathlib.Path(tempfile.mkdtemp())
@@ -261,6 +261,47 @@ class ReleaseTest(unittest.TestCase):
         self.assertEqual(self.PARTS, self.parts_run())
         renamed.unlink()
         self.assertEqual(self.PARTS, self.parts_run())
+
+
+class PortabilityTest(unittest.TestCase):
+    """Tests how the part 'portability' reports its steps, using mock steps."""
+
+    SCRIPT = """
+        set -eu
+        root=$PWD builds=$PWD/build scratch=$PWD results=$PWD/results
+        title() { :; }
+        . "$0"
+        run_portability
+    """
+
+    def setUp(self):
+        self.root = pathlib.Path(tempfile.mkdtemp()).resolve()
+        self.addCleanup(shutil.rmtree, self.root)
+        (self.root / "tests/portability").mkdir(parents=True)
+
+    def summary(self, **steps):
+        """Runs steps that consist of the given commands, and returns the summary's exit status and lines."""
+        for name, commands in steps.items():
+            script = self.root / "tests/portability" / name
+            script.write_text(f"#!/bin/sh\nset -eu\n. '{HERE.resolve()}/../lib/portability.sh'\n{commands}\n")
+            script.chmod(0o755)
+        subprocess.run(["sh", "-c", self.SCRIPT, HERE.resolve() / "release.sh"], cwd=self.root, check=True,
+                       stdout=subprocess.DEVNULL)
+        done = subprocess.run([sys.executable, HERE / "summary.py"], input=(self.root / "results").read_text(),
+                              capture_output=True, text=True, check=False)
+        return done.returncode, done.stdout.splitlines()
+
+    def test_a_missing_program_skips_the_step_with_the_reason(self):
+        status, lines = self.summary(one="echo starting; need sh no-such-program; false", two="true")
+        self.assertEqual((0, "1 passed, 0 failed, 1 skipped"), (status, lines[-1]))
+        self.assertIn("Skipped: portability/one: no-such-program is not installed", lines)
+
+    def test_a_failure_is_reported_and_the_next_step_runs(self):
+        status, lines = self.summary(one=r"""printf 'a "quoted" \\ cause\n' >&2; exit 3""", two='touch "$work/ran"')
+        self.assertEqual(1, status)
+        self.assertEqual(["Failed: portability/one", r'    a "quoted" \ cause', "1 passed, 1 failed, 0 skipped"],
+                         lines[-3:])
+        self.assertTrue((self.root / "build/portability/two/ran").exists())
 
 
 if __name__ == "__main__":

@@ -24,6 +24,7 @@ CONTENTS = {
     "awscli": "aws awscli.py",
     "binutils": "nm objdump readelf strings",
     "default-jdk-headless": JDK,
+    "gcc-aarch64-linux-gnu": "aarch64-linux-gnu-gcc",
     "gnutls-bin": "certtool p11tool",
     "iproute2": "ip ss",
     "junit5": "",
@@ -43,6 +44,7 @@ CONTENTS = {
     "python3-pykcs11": "PyKCS11.py",
     "python3-pytest": "pytest pytest.py",
     "python3-yaml": "yaml.py",
+    "qemu-user": "qemu-aarch64",
     "softhsm2": "softhsm2-util",
     "xz-utils": "xz",
 }
