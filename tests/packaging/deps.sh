@@ -13,15 +13,17 @@ tool() {
 	chmod +x "$lab/bin/$1"
 }
 
-# says STATUS TEXT: checks that scripts/deps exits with STATUS for $groups, and that its messages contain TEXT.
+# says STATUS TEXT...: checks that scripts/deps exits with STATUS for $groups, and that its messages contain each TEXT.
 groups=(build)
 says() {
 	local status=0
 	PATH=$lab/bin sh "$tree/scripts/deps" "${groups[@]}" >"$lab/out" 2>"$lab/said" || status=$?
-	if [ "$status" != "$1" ] || [[ $(<"$lab/said") != *"$2"* ]]; then
-		echo "FAILED: not status $1 and '$2', but $status and: $(cat "$lab/said")" >&2
-		exit 1
-	fi
+	for text in "${@:2}"; do
+		if [ "$status" != "$1" ] || [[ $(<"$lab/said") != *"$text"* ]]; then
+			echo "FAILED: not status $1 and '$text', but $status and: $(cat "$lab/said")" >&2
+			exit 1
+		fi
+	done
 }
 
 for name in sh env sed sort head dirname true; do
@@ -36,18 +38,14 @@ tool meson 'echo 0.55.3'
 tool pkg-config 'case $* in "--modversion libcrypto") echo 1.1.1n ;; "--modversion sqlite3") echo 3.9.0 ;;
 	"--modversion libmicrohttpd") echo 0.9.73 ;; esac'
 
-says 1 'too old: meson libssl-dev libsqlite3-dev'
-says 1 'libssl-dev is 1.1.1n, and has to be 3.0 or newer'
+says 1 'too old: meson libssl-dev libsqlite3-dev' 'libssl-dev is 1.1.1n, and has to be 3.0 or newer'
 
 # If scripts/deps can't install the packages, it prints the way forward.
-says 1 'Install the equivalent packages'
-says 1 'docker build --target release'
+says 1 'Install the equivalent packages' 'docker build --target release'
 tool dnf 'exit 1'
-says 1 'sudo dnf install meson openssl-devel sqlite-devel'
-says 1 "Amazon Linux 2023 and RHEL 9 can't build localhsm"
+says 1 'sudo dnf install meson openssl-devel sqlite-devel' "Amazon Linux 2023 and RHEL 9 can't build localhsm"
 groups=(build static)
-says 1 'sqlite-devel clang-tools-extra cppcheck'
-says 1 "The dnf names of these packages aren't known: esbuild"
+says 1 'sqlite-devel clang-tools-extra cppcheck' "The dnf names of these packages aren't known: esbuild"
 groups=(build package)
 says 1 "can't build or install a Debian package"
 groups=(build tarball)
@@ -61,8 +59,7 @@ tool sudo 'exit 1'
 says 1 'Ask an administrator'
 tool id 'echo 0'
 
-says 1 'meson is 0.55.3, and has to be '
-says 1 'libsqlite3-dev is 3.9.0, and has to be 3.37 or newer'
+says 1 'meson is 0.55.3, and has to be ' 'libsqlite3-dev is 3.9.0, and has to be 3.37 or newer'
 rm "$lab/bin/ninja"
 says 1 'missing or too old: meson ninja-build'
 mkdir "$lab/new"
