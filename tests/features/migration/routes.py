@@ -45,7 +45,7 @@ class RoutesTest(RunbookTest):
         self.assertRegex(log, r"\A(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ .*\n)+\Z")
         for name in "migrate.sh", "runbook/gate.py", "plan.json":
             self.assertIn(f"SHA-256 of {name}: {hashlib.sha256((self.book / name).read_bytes()).hexdigest()}", log)
-        self.assertRegex(log, r"(?s)Python 3.*cloudhsm-cli \d.*/aws: localhsm \d.*OpenSSL \d.*status 0\n\Z")
+        self.assertRegex(log, r"(?s)Python 3.*cloudhsm-cli \d.*/aws: [^\n]*localhsm \d.*OpenSSL \d.*status 0\n\Z")
         changes = re.findall(r"Z Change (\d+)(?:, as \w+)?: (\S+ \S+ \S+)", log.partition("preflight is over")[2])
         self.assertEqual([change for _, change in changes],
                          [" ".join(call.split()[:3]) for call in self.calls if not re.search(READING, call)])
