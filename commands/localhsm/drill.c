@@ -551,14 +551,14 @@ static void write_details(struct bytes *text)
 
 	    "By default, mount namespaces aren't allowed on Ubuntu 24.04 or inside Docker "
 	    "containers. In those environments, the drill rewrites paths in the command's "
-	    "arguments "
-	    "and environment variables so that they point to the copies. A hard-coded path still "
-	    "leads to the original. The drill uses Landlock, a Linux security feature, to block "
-	    "writes to the originals where it can. It also compares your files after each run, and "
-	    "stops if the command might have changed one. A large directory is copied only in "
-	    "part. "
-	    "The drill warns about the rest before the first run, and lists it in the report. For "
-	    "the limits of each kind of protection, see localhsm-environment(7).",
+	    "arguments and environment variables so that they point to the copies. A hard-coded "
+	    "path still leads to the original. The drill uses Landlock, a Linux security feature, "
+	    "to block writes to the originals where it can. It also compares your files after "
+	    "each run, and stops if the command might have changed your estate, or a file in the "
+	    "working, home, or script directory. If the original target of a link changes, the "
+	    "drill only warns. A large directory is copied only in part. The drill warns about "
+	    "the rest before the first run, and lists it in the report. For the limits of each "
+	    "kind of protection, see localhsm-environment(7).",
 
 	    "The drill doesn't inject faults into connecting, logging out, generating random "
 	    "numbers, reading attributes, or changing and deleting session keys. A passing result "

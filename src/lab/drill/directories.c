@@ -13,6 +13,8 @@
 #include <unistd.h>
 
 #define SHELL_SEPARATORS " \t\n;&|()<>="
+#define PATH_SEPARATORS SHELL_SEPARATORS "'\"`$*,:"
+#define SCRIPT_BYTES_MAX ((size_t)1 << 20)
 #define SCRIPT_MAGIC "#!"
 #define PROGRAM_MAGIC "\177ELF"
 
@@ -53,6 +55,30 @@ static void add_directory(const struct setup *setup, const char *path, bool is_o
 	    (struct private_directory){pool_text(setup->pool, real), is_optional};
 }
 
+static void add_mentioned(const struct setup *setup, const char *text)
+{
+	while (*(text += strspn(text, PATH_SEPARATORS)) != '\0') {
+		const size_t len = strcspn(text, PATH_SEPARATORS);
+		const char *up = memmem(text, len, "../..", strlen("../.."));
+		const char *path = up ? up : text;
+
+		text += len;
+		if (up || path[0] == '/')
+			drill_names_add(setup->pool, &setup->isolation->mentioned,
+			    pool_copy(setup->pool, path, (size_t)(text - path)));
+	}
+}
+
+void directories_read_paths(const struct setup *setup, const char *file)
+{
+	struct bytes text = BYTES_INIT;
+	struct error ignored = ERROR_INIT;
+
+	if (file_read_regular(file, SCRIPT_BYTES_MAX, &text, &ignored) == 0)
+		add_mentioned(setup, bytes_text(&text));
+	bytes_done(&text);
+}
+
 /*
  * Adds the directory that contains a script. If the script is a symbolic link, it might store files
  * next to either the link or the target, so both directories are added.
@@ -62,6 +88,7 @@ static void add_script(
 {
 	char real[PATH_MAX];
 
+	directories_read_paths(setup, script);
 	add_directory(
 	    setup, pool_copy(setup->pool, script, file_directory_length(script)), false, found);
 	if (realpath(script, real))
@@ -149,6 +176,7 @@ static void add_scripts(const struct setup *setup, struct private_directories *f
 		const char *word = request->argv[i];
 		char path[PATH_MAX];
 
+		add_mentioned(setup, word);
 		if ((i > 0 || strchr(word, '/')) && is_regular_file(word)) {
 			if (!is_past_script || looks_like_script(word))
 				add_script(setup, word, found);
@@ -177,11 +205,8 @@ static void add_home(const struct setup *setup, struct private_directories *foun
 static int by_path(const void *left, const void *right)
 {
 	const struct private_directory *a = left, *b = right;
-	const int order = strcmp(a->path, b->path);
 
-	return order != 0 ? order
-			  : strcmp(a->link_target ? a->link_target : "",
-				b->link_target ? b->link_target : "");
+	return strcmp(a->path, b->path);
 }
 
 void directories_find(const struct setup *setup, struct private_directories *found)
@@ -203,9 +228,18 @@ const struct private_directory *directories_containing(
 	return NULL;
 }
 
+bool trees_contain(const struct drill_names *trees, const char *path)
+{
+	for (size_t i = 0; i < trees->count; i++) {
+		if (path_within(trees->items[i], path))
+			return true;
+	}
+	return false;
+}
+
 bool directory_is_guarded(const struct private_directory *directory)
 {
-	return directory->has_overlay || !directory->link_target;
+	return directory->has_overlay || !directory->is_target;
 }
 
 bool directory_is_unused(const struct setup *setup, const struct private_directory *directory)

@@ -8,12 +8,46 @@
 #include "base/sandbox.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #define MOUNTED_TEMPORARY ".localhsm-tmp"
+
+/* The workers are separate processes, so the earlier warnings are kept in a file. */
+void isolation_warn(const struct setup *setup, const char *text)
+{
+	const char *path = pool_format(setup->pool, "%s/warnings", setup->request->workspace);
+	FILE *file = fopen(path, "a+e");
+	char *earlier = NULL;
+	size_t size = 0;
+	bool is_new = true;
+
+	while (file && is_new && getdelim(&earlier, &size, '\0', file) > 0)
+		is_new = strcmp(earlier, text) != 0;
+	free(earlier);
+	if (file && is_new)
+		(void)fwrite(text, strlen(text) + 1, 1, file);
+	if (file)
+		(void)fclose(file);
+	if (is_new)
+		setup->request->warn(setup->request->warn_context, text);
+}
+
+void isolation_warn_about(const struct setup *setup, const char *before,
+    const struct drill_names *paths, const char *after)
+{
+	struct bytes text = BYTES_INIT;
+
+	if (paths->count == 0)
+		return;
+	bytes_append_text(&text, before);
+	drill_append_paths(paths, &text);
+	bytes_append_text(&text, after);
+	isolation_warn(setup, pool_take(setup->pool, &text));
+}
 
 /*
  * Rewrites the paths in the command's arguments and environment to point to the trial's copies of
@@ -110,54 +144,63 @@ static bool can_mount(const struct setup *setup)
 	return status == 0;
 }
 
-/* Returns true if the working directory or one of the user's usual directories is in 'path'. */
-static bool has_directories_below(
-    const struct setup *setup, const struct private_directories *wanted, const char *path)
+/* Returns true if the directory contains the working directory or another private directory. */
+static bool has_private_below(
+    const struct isolation *isolation, const struct private_directory *directory)
 {
-	for (size_t i = 0; i < wanted->count; i++) {
-		if (!wanted->items[i].link_target && path_within(path, wanted->items[i].path))
+	for (size_t i = 0; i < isolation->wanted.count; i++) {
+		const char *rest = path_within(directory->path, isolation->wanted.items[i].path);
+
+		if (rest && rest[0] != '\0')
 			return true;
 	}
-	return path_within(path, setup->isolation->directory) != NULL;
+	return path_within(directory->path, isolation->directory) != NULL;
 }
 
-static void choose_overlays(const struct setup *setup, const struct private_directories *wanted)
+/* Adds a directory to the arrangement with an overlay or a mirror, unless it needs neither. */
+static int add_directory(
+    const struct setup *setup, const struct private_directory *directory, struct error *err)
 {
 	struct isolation *isolation = setup->isolation;
-	struct private_directories *chosen = &isolation->others;
+	struct private_directories *others = &isolation->others;
+	const struct private_directory *outer = directories_containing(others, directory->path);
+	const bool is_nested = outer != NULL;
+	struct private_directory *added;
+	int rc;
 
-	for (size_t i = 0; i < wanted->count; i++) {
-		const struct private_directory *outer =
-		    directories_containing(&isolation->others, wanted->items[i].path);
-		struct private_directory *added;
-		const bool is_nested = outer != NULL;
+	if ((outer && outer->has_overlay) || trees_contain(&isolation->shared, directory->path))
+		return 0;
+	/* Too many programs would break if a shared directory such as /tmp were write-protected. */
+	if (!isolation->has_mounts && directory->is_optional &&
+	    directory_is_public(directory->path))
+		return 0;
+	added = POOL_ADD(setup->pool, others->items, others->count);
+	*added = *directory;
+	rc = copy_ancestors(setup, pool_format(setup->pool, "%s/", added->path), err);
+	if (rc != 0 || !isolation->has_mounts)
+		return rc;
+	/* Inside a mirror, the copied files would end up in the overlay's upper layer. */
+	added->has_overlay = !is_nested && mounts_allow_overlay(setup, added);
+	if (added->has_overlay && can_mount(setup))
+		return 0;
+	added->has_overlay = false;
+	/* For the same reason, a mirror around other directories would prevent their overlays. */
+	if (added->is_optional ||
+	    (added->is_target && !is_nested && has_private_below(isolation, added)))
+		others->count--;
+	return 0;
+}
 
-		if (outer && outer->has_overlay)
-			continue;
-		added = POOL_ADD(setup->pool, chosen->items, chosen->count);
-		*added = wanted->items[i];
-		/*
-		 * Don't mount an overlay on this directory if one of its ancestors is copied for
-		 * each trial. The copied files would end up in the overlay's upper layer.
-		 */
-		added->has_overlay =
-		    !is_nested && !mounts_exist_below(added->path) &&
-		    (!added->link_target || links_suit_overlay(setup, added->path));
-		if (added->has_overlay && !can_mount(setup))
-			added->has_overlay = false;
-		if (added->has_overlay || setup->pool->failed)
-			continue;
-		if (added->link_target)
-			added->path = added->link_target;
-		/* A mirror around the other directories would prevent their overlays. */
-		if (added->link_target && !added->is_optional && !is_nested &&
-		    has_directories_below(setup, wanted, added->path)) {
-			links_expose(setup, added->path);
-			chosen->count--;
-		} else if (added->is_optional) {
-			chosen->count--;
-		}
-	}
+static int add_directories(const struct setup *setup, struct error *err)
+{
+	struct isolation *isolation = setup->isolation;
+	int rc = 0;
+
+	isolation->others.count = 0;
+	isolation->has_mounts = isolation->has_mounts && can_mount(setup);
+	for (size_t i = 0; rc == 0 && i < isolation->wanted.count; i++)
+		rc = add_directory(setup, &isolation->wanted.items[i], err);
+	return rc;
 }
 
 /* Returns the path of the overlay mount that contains the working directory, or NULL. */
@@ -215,28 +258,11 @@ static int move_temporary(const struct setup *setup, bool *has_moved, struct err
 	return parent ? place_temporary(setup, parent, err) : 0;
 }
 
-static void choose_mirrors(const struct setup *setup, const struct private_directories *wanted)
-{
-	struct private_directories *chosen = &setup->isolation->others;
-
-	*chosen = (struct private_directories){.count = 0};
-	for (size_t i = 0; i < wanted->count; i++) {
-		struct private_directory directory = wanted->items[i];
-
-		if (directory.link_target)
-			directory.path = directory.link_target;
-		/*
-		 * Don't write-protect a shared directory such as /tmp, because too many programs
-		 * would break.
-		 */
-		if (!directory.is_optional || !directory_is_public(directory.path))
-			*POOL_ADD(setup->pool, chosen->items, chosen->count) = directory;
-	}
-}
-
 static void list_guarded(struct pool *pool, struct isolation *isolation)
 {
-	isolation->guarded = (struct drill_names){.count = 0};
+	isolation->guarded.count = 0;
+	for (size_t i = 0; i < isolation->read_only.count; i++)
+		drill_names_add(pool, &isolation->guarded, isolation->read_only.items[i]);
 	for (size_t i = 0; i < isolation->covers.count; i++)
 		drill_names_add(pool, &isolation->guarded, isolation->covers.items[i].real);
 	drill_names_add(pool, &isolation->guarded, isolation->directory);
@@ -244,33 +270,6 @@ static void list_guarded(struct pool *pool, struct isolation *isolation)
 		if (directory_is_guarded(&isolation->others.items[i]))
 			drill_names_add(pool, &isolation->guarded, isolation->others.items[i].path);
 	}
-}
-
-bool isolation_guards(const struct isolation *isolation, const char *path)
-{
-	for (size_t i = 0; i < isolation->guarded.count; i++) {
-		if (path_within(isolation->guarded.items[i], path))
-			return true;
-	}
-	return false;
-}
-
-static int choose_protection(
-    const struct setup *setup, const struct private_directories *wanted, struct error *err)
-{
-	struct isolation *isolation = setup->isolation;
-
-	isolation->why_no_mounts = "this system doesn't allow mount namespaces";
-	isolation->has_mounts = can_mount(setup);
-	if (isolation->has_mounts) {
-		choose_overlays(setup, wanted);
-		isolation->has_mounts = !has_mirror(isolation) || can_mount(setup);
-	}
-	if (!isolation->has_mounts)
-		choose_mirrors(setup, wanted);
-	list_guarded(setup->pool, isolation);
-	endpoints_find(setup, &isolation->endpoints);
-	return isolation->has_mounts ? choose_temporary(setup, err) : landlock_prepare(setup, err);
 }
 
 /* A socket or named pipe in a copy or an overlay isn't connected to any outside program. */
@@ -286,6 +285,37 @@ static void list_disconnected(struct pool *pool, struct isolation *isolation)
 	}
 }
 
+/* Discards the current arrangement, and builds the template and the protection from scratch. */
+static int arrange(const struct setup *setup, struct error *err)
+{
+	struct isolation *isolation = setup->isolation;
+	int rc;
+
+	watch_end_neighbors(setup);
+	landlock_done(&isolation->landlock);
+	isolation->temporary = NULL;
+	isolation->next_temporary = isolation->exposed.count = isolation->neighbors.count = 0;
+	rc = copy_working_directory(setup, err);
+	if (rc == 0)
+		rc = add_directories(setup, err);
+	/* The mirrors' originals must be mounted read-only, which hasn't been tried yet. */
+	if (rc == 0 && isolation->has_mounts && has_mirror(isolation) && !can_mount(setup)) {
+		isolation->has_mounts = false;
+		rc = add_directories(setup, err);
+	}
+	if (rc != 0)
+		return rc;
+	list_guarded(setup->pool, isolation);
+	list_disconnected(setup->pool, isolation);
+	rc = isolation->has_mounts ? choose_temporary(setup, err) : landlock_prepare(setup, err);
+	if (rc == 0)
+		rc = mirror_build(setup, err);
+	if (rc == 0)
+		rc = links_finish(setup, err);
+	watch_begin_neighbors(setup);
+	return rc == 0 ? pool_check(setup->pool, err) : rc;
+}
+
 int isolation_begin(struct setup *setup, struct error *err)
 {
 	const struct drill_request *request = setup->request;
@@ -298,22 +328,18 @@ int isolation_begin(struct setup *setup, struct error *err)
 	if (!isolation)
 		return error_raise(err, ERR_MEMORY);
 	isolation->landlock.ruleset = -1;
+	isolation->has_mounts = true;
+	isolation->why_no_mounts = "this system doesn't allow mount namespaces";
 	if (!getcwd(directory, sizeof(directory)))
 		return error_raisef(
 		    err, ERR_RUN, "Cannot determine the working directory: %s", strerror(errno));
 	isolation->directory = pool_text(setup->pool, directory);
 	covers_find(setup->pool, request->places, needed, ARRAY_LENGTH(needed), &isolation->covers);
 	directories_find(setup, &isolation->wanted);
+	endpoints_find(setup, &isolation->endpoints);
 	rc = pool_check(setup->pool, err);
 	if (rc == 0)
-		rc = drill_create_template(setup, &isolation->wanted, err);
-	if (rc == 0)
-		rc = choose_protection(setup, &isolation->wanted, err);
-	list_disconnected(setup->pool, isolation);
-	if (rc == 0)
-		rc = copy_overlaid_links(setup, err);
-	if (rc == 0)
-		rc = mirror_build(setup, err);
+		rc = arrange(setup, err);
 	return rc == 0 ? input_open(&isolation->input, err) : rc;
 }
 
@@ -325,25 +351,16 @@ int isolation_begin(struct setup *setup, struct error *err)
 static int give_up_mounts(const struct setup *setup, bool *has_changed, struct error *err)
 {
 	struct isolation *isolation = setup->isolation;
-	char path[PATH_MAX];
-	int rc;
 
 	for (size_t i = 0; i < isolation->others.count; i++)
-		*has_changed |= isolation->others.items[i].link_target != NULL;
+		*has_changed |= isolation->others.items[i].is_target;
 	*has_changed = *has_changed && isolation->has_mounts && landlock_is_complete();
 	if (!*has_changed)
 		return 0;
-	watch_end_neighbors(setup);
-	if (isolation->temporary)
-		(void)rmdir(template_file(setup, isolation->temporary, path));
-	isolation->temporary = NULL;
 	isolation->has_mounts = false;
 	isolation->why_no_mounts =
 	    "the command needs a rename or hard link that fails in a mount namespace";
-	choose_mirrors(setup, &isolation->wanted);
-	list_guarded(setup->pool, isolation);
-	rc = landlock_prepare(setup, err);
-	return rc == 0 ? mirror_build(setup, err) : rc;
+	return arrange(setup, err);
 }
 
 int isolation_allow_rename(const struct setup *setup, bool *has_changed, struct error *err)
@@ -351,6 +368,12 @@ int isolation_allow_rename(const struct setup *setup, bool *has_changed, struct 
 	const int rc = move_temporary(setup, has_changed, err);
 
 	return rc != 0 || *has_changed ? rc : give_up_mounts(setup, has_changed, err);
+}
+
+int isolation_fall_back(const struct setup *setup, bool *has_changed, struct error *err)
+{
+	*has_changed = fallback_advance(setup);
+	return *has_changed ? arrange(setup, err) : 0;
 }
 
 void isolation_end(struct setup *setup, struct drill *drill)
@@ -366,7 +389,6 @@ void isolation_end(struct setup *setup, struct drill *drill)
 	drill->uncopied = isolation->uncopied;
 	drill->has_input = input_was_read(isolation->input);
 	input_close(isolation->input);
-	if (isolation->landlock.ruleset >= 0)
-		(void)close(isolation->landlock.ruleset);
+	landlock_done(&isolation->landlock);
 	setup->isolation = NULL;
 }

@@ -1,19 +1,25 @@
 /*
  * Keeps the tested command from changing the user's files during a drill.
  *
- * Each trial works on private copies of those files. The copies are stored under the directory
- * TRIAL_FILES, at their original absolute paths. The working directory is always copied in full.
- * The home directory, the script's directory, the parent of the working directory, and the targets
- * of the symbolic links in all of these can be large, so each is replaced by one of the following:
+ * The command uses a set of private directories: the working directory, its parent, the home
+ * directory, the script's directory, and the targets of the links that lead out of these. The
+ * working directory is copied in full. The others can be large, so each is replaced by one of:
  *
- * - An overlay mount, whose upper layer is under TRIAL_FILES. This requires a mount namespace.
+ * - An overlay mount. This requires a mount namespace.
  * - A mirror, which is a copy that is limited in size. The user's links, and the absolute paths in
  *   the command's arguments and environment, are rewritten to point to the mirror.
  *
- * Mounts or Landlock guard the originals, if the system allows either. A path that can't be copied
- * is reported, and whatever the command could still change is compared after each run.
+ * The copies and the overlays' upper layers are stored under TRIAL_FILES, at their original
+ * absolute paths. They are first created in a template, which is then copied for each trial.
  *
- * The files are first copied into a template, which is then copied for each trial.
+ * The originals fall into two classes:
+ *
+ * - A guarded original must not change. Mounts or Landlock block writes to it if the system allows
+ *   either, and a change stops the drill.
+ * - A correct command may change any other original, such as a log file that is too large to copy.
+ *   If a link leads there, it is named before the command runs. A change causes a warning.
+ *
+ * If the first run fails because of the chosen arrangement, the drill tries another one.
  */
 #ifndef LOCALHSM_LAB_DRILL_ISOLATION_H
 #define LOCALHSM_LAB_DRILL_ISOLATION_H
@@ -23,6 +29,9 @@
 
 #include <sys/stat.h>
 #include <sys/types.h>
+
+/* In a Git worktree or submodule, the file .git has this text and the path of the repository. */
+#define GIT_FILE_PREFIX "gitdir: "
 
 #define TRIAL_FILES "files"
 /* The file that receives the output of the tested command's current run. */
@@ -57,13 +66,10 @@ struct private_directory {
 	 */
 	bool only_links;
 	/*
-	 * If the directory is private only because a symbolic link leads there, this is the link's
-	 * target. Otherwise, it is NULL. For a target that isn't a directory, an overlay covers the
-	 * target's parent, but a mirror's 'path' is the target itself. The surroundings of a target
-	 * or of the working directory, such as a Git checkout, count as an optional target.
+	 * True if the path is private only because a link leads to it or near it. Such a path can
+	 * also be a single file, or not exist yet.
 	 */
-	const char *link_target;
-	bool is_nearby; /* True if that link is in the working directory. */
+	bool is_target;
 };
 struct private_directories {
 	/* The list is sorted so that a directory precedes its subdirectories. */
@@ -71,9 +77,14 @@ struct private_directories {
 	size_t count;
 };
 
-/* One of the user's symbolic links, whose target is outside the link's private directory. */
+/*
+ * A link is one of the user's symbolic links, or a .git file that names a repository. The enclosing
+ * Git checkout, and a path such as ../../shared in the tested script, count as links with no path.
+ */
 struct user_link {
-	const char *path, *target;
+	const char *path; /* May be NULL. */
+	const char *target;
+	bool leads_out; /* True if the target needs protection of its own. */
 };
 
 struct tcp_ports {
@@ -100,10 +111,10 @@ struct landlock {
 /* A directory can be huge, so a listing stops after about this many files. */
 #define LISTING_MAX 20000
 
-/* The metadata of the files in some directory trees. Set the first two fields, and free 'pool'. */
+/* The metadata of the files in some directory trees. Set 'setup', and free 'pool'. */
 struct listing {
 	const struct setup *setup;
-	/* Returns true for a file or directory that the listing must omit. */
+	/* Returns true for a file or directory that the listing must omit. May be NULL. */
 	bool (*is_skipped)(const struct setup *setup, const char *path);
 	struct pool pool;
 	struct listed_file {
@@ -114,30 +125,46 @@ struct listing {
 	size_t count;
 };
 
+/* Copies directory trees in breadth-first order. Add their roots to 'pending'. */
+struct copy {
+	enum copy_kind { COPY_CLIENT, COPY_WORKING_DIRECTORY, COPY_MIRROR, COPY_TRIAL } kind;
+	const struct setup *setup; /* NULL for COPY_CLIENT. */
+	struct pool *pool;
+	const struct ports *ports;
+	const char *from, *to; /* Each path below 'from' is copied to the same path below 'to'. */
+	size_t trial;          /* The trial's number, for COPY_TRIAL. */
+	/* The size limits in bytes, for one file or one directory's entries, and for the rest. */
+	uint64_t item_max, left;
+	struct drill_names pending, directories;
+};
+
 struct isolation {
 	const char *directory; /* The working directory, with symbolic links resolved. */
-	/* The directories that should be private, and those that are in the chosen mode. */
-	struct private_directories wanted, others;
 	struct covers covers;
-	/* The original directories that mounts or Landlock protect, if the system allows either. */
-	struct drill_names guarded;
-	/*
-	 * The targets of the user's links that nothing protects from a write through the link. For
-	 * links in the working directory, this includes targets that only a hard-coded path
-	 * reaches.
-	 */
-	struct drill_names exposed;
-	/*
-	 * The other originals near the copies that nothing protects. A correct command or another
-	 * program may change them, so a change causes only a warning when the drill ends.
-	 */
-	struct drill_names neighbors;
-	struct listing neighbors_before;
-	struct drill_names uncopied; /* See struct drill. */
-	struct drill_names special;  /* The sockets and named pipes among the user's files. */
+	/* These fields describe the user's files. They don't depend on the arrangement. */
+	struct private_directories wanted;
 	struct user_link *links;
 	size_t n_links;
-	struct drill_names all_links; /* Includes the links that stay inside their directory. */
+	struct drill_names special;   /* The sockets and named pipes. */
+	struct drill_names mentioned; /* See directories_read_paths(). */
+
+	/* The link targets that fallback_advance() chose not to copy, and those to guard. */
+	struct drill_names shared, read_only;
+	enum fallback {
+		FALLBACK_HARD_CODED,
+		FALLBACK_LINK_TEXT,
+		FALLBACK_UNDO,
+		FALLBACK_NONE
+	} fallback;
+
+	/* The remaining fields describe the current arrangement. */
+	struct private_directories others; /* The private directories besides the working one. */
+	struct drill_names guarded;
+	struct drill_names exposed;  /* The link targets that have no copy. */
+	struct drill_names uncopied; /* See struct drill. */
+	/* The originals to which the directories above the mirrors link. */
+	struct drill_names neighbors;
+	struct listing neighbors_before;
 	bool has_mounts;
 	/* A clause that says why 'has_mounts' is false, for use after "because". */
 	const char *why_no_mounts;
@@ -169,8 +196,14 @@ struct isolation {
  */
 MUST_CHECK bool isolation_enter(const struct setup *setup, size_t number, const char **argv);
 MUST_CHECK bool isolation_describe(const struct setup *setup, size_t number);
-/* Returns true if 'path' is in one of the guarded directories. */
-bool isolation_guards(const struct isolation *isolation, const char *path);
+/*
+ * Warns the user, unless this drill has already printed the same warning. Workers may call this
+ * function too.
+ */
+void isolation_warn(const struct setup *setup, const char *text);
+/* Unless 'paths' is empty, warns with the paths between the texts 'before' and 'after'. */
+void isolation_warn_about(const struct setup *setup, const char *before,
+    const struct drill_names *paths, const char *after);
 
 /* directories.c */
 
@@ -178,13 +211,17 @@ bool isolation_guards(const struct isolation *isolation, const char *path);
  * Lists the directories that must be copied for each trial, in addition to the working directory.
  */
 void directories_find(const struct setup *setup, struct private_directories *found);
+/*
+ * Adds the absolute paths in a text file, and the paths that contain "../..", to the mentioned
+ * paths. directories_find() does this for the tested command line and its scripts.
+ */
+void directories_read_paths(const struct setup *setup, const char *file);
 /* Returns the outermost entry of 'directories' that contains 'path', or NULL if there is none. */
 const struct private_directory *directories_containing(
     const struct private_directories *directories, const char *path);
-/*
- * Returns false for the mirror of a link's target. The link leads to the mirror, and the command
- * may have reasons to write near the original, so the original isn't write-protected.
- */
+/* Returns true if 'path' is one of the directories in 'trees', or is below one of them. */
+bool trees_contain(const struct drill_names *trees, const char *path);
+/* Returns false for the mirror of a link's target, because a correct command may write there. */
 bool directory_is_guarded(const struct private_directory *directory);
 /*
  * Returns true for the home directory if HOME is unset, unless it contains the working directory.
@@ -205,6 +242,8 @@ bool path_is_installed(const char *path);
 
 /* listing.c */
 
+/* Appends the paths of a directory's entries in sorted order. Returns false if it is unreadable. */
+bool listing_read_directory(struct pool *pool, const char *path, struct drill_names *entries);
 /*
  * Adds the paths in 'roots' and the files below them, in breadth-first order. Returns false if it
  * stopped at LISTING_MAX. That limit doesn't apply to the working directory.
@@ -215,34 +254,42 @@ bool listed_file_is_changeable(const struct listed_file *file);
 
 /* links.c */
 
-/* Like realpath(3), but also follows a link whose target doesn't exist. */
+/* Reads the text of a symbolic link or a .git file. Returns false for any other file. */
+MUST_CHECK bool links_read(const char *path, char text[PATH_MAX]);
+/* Like realpath(3), but also follows a .git file, and a link whose target doesn't exist. */
 MUST_CHECK bool links_resolve(const char *path, char real[PATH_MAX]);
 /*
  * Searches the working directory, the client configuration, and the directories in 'found' for
- * links that lead elsewhere, and adds their targets to 'found'. Also adds the surroundings of the
- * working directory and of the targets of its links.
+ * links that lead elsewhere, and adds their targets to 'found'.
  */
 void links_find_targets(const struct setup *setup, struct private_directories *found);
+/* Returns the root of the Git checkout that contains 'directory', or NULL. */
+const char *links_find_checkout(struct pool *pool, const char *directory);
+/* Returns false if the template has only a link to the original file 'real'. */
+bool links_lead_to_copy(const struct setup *setup, const char *real);
+/* Returns the text for a trial's copy of 'link', a link in the template that contains 'text'. */
+const char *links_retarget(
+    const struct setup *setup, size_t number, const char *link, const char *text);
+/* Returns true if the text of one of the user's links is different in the trials. */
+bool links_is_rewritten(const struct setup *setup, const struct user_link *link);
 /*
- * Returns false if an overlay could break a command that uses the directory. An overlay disconnects
- * sockets, and lets only root change files that belong to another user or group.
+ * Call this after mirror_build(). It records the links that the trials rewrite, and warns about the
+ * targets that stay exposed. Fails with ERR_RUN.
  */
-bool links_suit_overlay(const struct setup *setup, const char *directory);
-/* Warns that a link's target stays unprotected, and adds the target to the exposed paths. */
-void links_expose(const struct setup *setup, const char *target);
-/* Appends the target for a trial's copy of 'link', a link in the template that contains 'target'.
+MUST_CHECK int links_finish(const struct setup *setup, struct error *err);
+
+/* fallback.c */
+
+/*
+ * After the first baseline run has failed, chooses the link targets that the next
+ * attempt shouldn't copy. Returns false if there is nothing left to try.
  */
-void links_append_target(const struct setup *setup, size_t number, const char *link,
-    const char *target, struct bytes *out);
-/* Adds the links that the trials rewrite to the uncopied paths, except links to the estate. */
-void links_list_rewritten(const struct setup *setup);
+bool fallback_advance(const struct setup *setup);
 
 /* mounts.c */
 
-/*
- * Returns true if a file system is mounted below the directory. An overlay would hide that mount.
- */
-bool mounts_exist_below(const char *directory);
+/* Returns false if an overlay on the directory would hide a mount, or could break the command. */
+bool mounts_allow_overlay(const struct setup *setup, const struct private_directory *directory);
 /*
  * Enters a new mount namespace, and mounts private copies over the user's files. 'sandbox' is the
  * directory that contains the copies. It is either a trial's directory or the top-level temporary
@@ -275,43 +322,30 @@ const char *trial_file(
  * copied for each trial. The result is stored in 'buffer'.
  */
 const char *template_file(const struct setup *setup, const char *path, char buffer[PATH_MAX]);
+/* Returns a copy from the user's files to the template, with nothing pending and no allowance. */
+struct copy copy_to_template(const struct setup *setup, enum copy_kind kind);
 /*
- * Copies a regular file, preserving its permissions and timestamps. On failure, returns false and
- * sets errno.
+ * Copies the pending paths and the files below them. A path stays pending if it is unreadable or a
+ * socket, or if it doesn't fit in a mirror. Fails with ERR_RUN or ERR_INTERRUPTED.
  */
-MUST_CHECK bool drill_copy_file(const char *from, const char *to, const struct stat *status);
-/* Like readlink(2), but terminates the string. Returns false on failure. */
-MUST_CHECK bool drill_read_link(const char *path, char target[PATH_MAX]);
-/* Copies a symbolic link without changing its target. On failure, returns false and sets errno. */
-MUST_CHECK bool drill_copy_link(const char *from, const char *to);
-/* If both paths are directories, gives 'to' the permissions and times of 'from'. */
-void copy_directory_attributes(const char *from, const char *to);
+MUST_CHECK int copy_pending(struct copy *copy, struct error *err);
 /*
- * Returns true if 'path' is the directory of the user's estate or client configuration. Copies omit
- * these directories, because drill_copy_for_trial() replaces them with symbolic links.
+ * Creates a link to each pending path that the template lacks, and leaves only those paths pending.
+ * The user's own links are copied instead. Fails with ERR_RUN.
  */
-bool copy_is_covered(const struct covers *covers, const char *path);
-/* Raises ERR_RUN for a file that couldn't be copied, with the reason in errno. */
-int copy_raise_error(const char *path, struct error *err);
-/*
- * An overlay shows the user's links unchanged. This function adds those that lead into a mirror to
- * the template, so that each trial can redirect them. Fails with ERR_RUN.
- */
-MUST_CHECK int copy_overlaid_links(const struct setup *setup, struct error *err);
-/*
- * Creates the template, a directory tree that is later copied for each trial. Initially, the
- * template contains a copy of the working directory and an empty directory for each entry in
- * 'others'.
- */
-MUST_CHECK int drill_create_template(
-    const struct setup *setup, const struct private_directories *others, struct error *err);
+MUST_CHECK int copy_as_links(struct copy *copy, struct error *err);
+/* Gives the copied directories their original permissions and times. Call this last. */
+void copy_finish(const struct copy *copy);
+/* Creates the directories that lead to 'path' in the template. Fails with ERR_RUN. */
+MUST_CHECK int copy_ancestors(const struct setup *setup, const char *path, struct error *err);
+/* Replaces the template with one that contains only the working directory. Fails with ERR_RUN. */
+MUST_CHECK int copy_working_directory(const struct setup *setup, struct error *err);
 
 /* mirror.c */
 
 /*
- * Builds a mirror of each private directory that has no overlay mount, and warns about the files
- * that don't fit. Each trial later gets its own copy of the mirrors. Also starts to watch the
- * neighbors. Fails with ERR_RUN.
+ * Adds a mirror of each private directory that has no overlay to the template, and warns about the
+ * files that don't fit. Fails with ERR_RUN.
  */
 MUST_CHECK int mirror_build(const struct setup *setup, struct error *err);
 
@@ -324,6 +358,8 @@ bool landlock_is_complete(void);
  * supports Landlock. Fails with ERR_RUN.
  */
 MUST_CHECK int landlock_prepare(const struct setup *setup, struct error *err);
+/* Closes the ruleset, if there is one, and resets the other fields. */
+void landlock_done(struct landlock *landlock);
 /*
  * Applies the Landlock ruleset, if there is one, to this process and its descendants. On failure,
  * returns false and sets errno.
@@ -384,7 +420,10 @@ void descendants_track_pauses(pid_t session, int64_t now, struct pauses *pauses)
 
 /* Lists the files to compare after a run. The caller must free the listing's pool. */
 void watch_begin(const struct setup *setup, struct listing *listing);
-/* Fails with ERR_RUN if the command might have changed a file since watch_begin(). */
+/*
+ * Fails with ERR_RUN if the command might have changed a guarded file or an estate since
+ * watch_begin(). Warns about other changes.
+ */
 MUST_CHECK int watch_check(
     const struct setup *setup, const struct listing *before, struct error *err);
 /* Records the state of the isolation's neighbors. Call watch_end_neighbors() afterward. */

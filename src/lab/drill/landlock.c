@@ -10,7 +10,6 @@
 
 #include "base/files.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
@@ -80,25 +79,18 @@ static bool allow_unguarded(const struct setup *setup, uint64_t rights, const ch
 {
 	const struct landlock *landlock = &setup->isolation->landlock;
 	const struct drill_names *guarded = &setup->isolation->guarded;
+	struct drill_names entries = {.count = 0};
 	bool is_ancestor = false, is_done = true;
-	DIR *directory;
 
-	for (size_t i = 0; i < guarded->count; i++) {
-		if (path_within(guarded->items[i], path))
-			return true;
+	if (trees_contain(guarded, path))
+		return true;
+	for (size_t i = 0; i < guarded->count; i++)
 		is_ancestor = is_ancestor || path_within(path, guarded->items[i]);
-	}
 	if (!is_ancestor)
 		return allow_path(landlock->ruleset, rights, path);
-	directory = opendir(path);
-	for (const struct dirent *entry; is_done && directory && (entry = readdir(directory));) {
-		if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0)
-			is_done = allow_unguarded(setup, rights,
-			    pool_format(
-				setup->pool, "%s/%s", path[1] != '\0' ? path : "", entry->d_name));
-	}
-	if (directory)
-		(void)closedir(directory);
+	(void)listing_read_directory(setup->pool, path, &entries);
+	for (size_t i = 0; is_done && i < entries.count; i++)
+		is_done = allow_unguarded(setup, rights, entries.items[i]);
 	return is_done;
 }
 
@@ -153,6 +145,13 @@ int landlock_prepare(const struct setup *setup, struct error *err)
 	return raise_failure(err);
 }
 
+void landlock_done(struct landlock *landlock)
+{
+	if (landlock->ruleset >= 0)
+		(void)close(landlock->ruleset);
+	*landlock = (struct landlock){.ruleset = -1};
+}
+
 /* Returns the outermost directory such as /tmp that contains 'path', or NULL. */
 static const char *find_public_ancestor(struct pool *pool, const char *path)
 {
@@ -185,7 +184,7 @@ bool landlock_blocks_writes(const struct setup *setup, const char *path)
 {
 	const struct landlock *landlock = &setup->isolation->landlock;
 
-	return landlock->protects_files && isolation_guards(setup->isolation, path) &&
+	return landlock->protects_files && trees_contain(&setup->isolation->guarded, path) &&
 	       !(landlock->allows_public && find_public_ancestor(setup->pool, path));
 }
 

@@ -1,12 +1,13 @@
 /*
- * Keeps the user's symbolic links from leading a write out of a private directory. Before the first
- * run, the target of each such link becomes private too. Each trial's copy of the link then points
- * to the trial's copy of the target.
+ * Keeps the user's links from leading a write out of a private directory. Before the first run, the
+ * target of each such link becomes private too. Each trial's copy of the link then points to the
+ * trial's copy of the target.
  */
 #include "lab/drill/isolation.h"
 
 #include "base/files.h"
 #include "base/sandbox.h"
+#include "base/text.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -17,26 +18,41 @@
 /* Each private directory needs a mount or a copy in every trial, so their number is limited. */
 #define DIRECTORIES_MAX 64
 
+static bool has_name(const char *path, const char *name)
+{
+	return strcmp(path + file_directory_length(path), name) == 0;
+}
+
+bool links_read(const char *path, char text[PATH_MAX])
+{
+	const ssize_t len = readlink(path, text, PATH_MAX - 1);
+	struct bytes contents = BYTES_INIT;
+	struct error ignored = ERROR_INIT;
+
+	text[len > 0 ? len : 0] = '\0';
+	if (len < 0 && has_name(path, ".git") &&
+	    file_read_regular(path, PATH_MAX, &contents, &ignored) == 0 &&
+	    starts_with(bytes_text(&contents), GIT_FILE_PREFIX)) {
+		const char *rest = bytes_text(&contents) + strlen(GIT_FILE_PREFIX);
+
+		(void)snprintf(text, PATH_MAX, "%.*s", (int)strcspn(rest, "\r\n"), rest);
+	}
+	bytes_done(&contents);
+	return text[0] != '\0';
+}
+
 bool links_resolve(const char *path, char real[PATH_MAX])
 {
-	char target[PATH_MAX], next[2 * PATH_MAX];
+	char text[PATH_MAX], next[2 * PATH_MAX];
 
 	for (int hops = 0; hops < HOPS_MAX && sandbox_resolve(path, real); hops++) {
-		const ssize_t len = readlink(real, target, sizeof(target));
-
-		if (len <= 0)
+		if (!links_read(real, text))
 			return true;
-		(void)snprintf(next, sizeof(next), "%.*s%.*s",
-		    target[0] == '/' ? 0 : (int)file_directory_length(real), real, (int)len,
-		    target);
+		(void)snprintf(next, sizeof(next), "%.*s%s",
+		    text[0] == '/' ? 0 : (int)file_directory_length(real), real, text);
 		path = next;
 	}
 	return false;
-}
-
-static bool is_workspace(const struct setup *setup, const char *path)
-{
-	return strcmp(path, setup->request->workspace) == 0;
 }
 
 static const char *parent_of(struct pool *pool, const char *path)
@@ -46,66 +62,14 @@ static const char *parent_of(struct pool *pool, const char *path)
 	return pool_copy(pool, path, len > 1 ? len - 1 : len);
 }
 
-/* Shortens an absolute path so that at most its last component doesn't exist. */
-static const char *first_missing(struct pool *pool, const char *path)
+const char *links_find_checkout(struct pool *pool, const char *directory)
 {
-	while (path[0] == '/' && path[1] != '\0' && access(parent_of(pool, path), F_OK) != 0 &&
-	       errno == ENOENT)
-		path = parent_of(pool, path);
-	return path;
-}
-
-/* Returns true if the command could create or change a file through a link to 'target'. */
-static bool is_changeable(const struct setup *setup, const char *target)
-{
-	struct listing tree = {.setup = setup, .is_skipped = is_workspace};
-	bool is_found;
-
-	(void)listing_add(&tree, &target, 1);
-	is_found = tree.count == 0 && access(parent_of(&tree.pool, target), W_OK) == 0;
-	for (size_t i = 0; !is_found && i < tree.count; i++) {
-		const mode_t mode = tree.items[i].status.stx_mode;
-
-		is_found =
-		    (S_ISREG(mode) || S_ISDIR(mode)) && listed_file_is_changeable(&tree.items[i]);
+	for (; directory[0] == '/' && directory[1] != '\0';
+	     directory = parent_of(pool, directory)) {
+		if (file_exists_in(directory, ".git") && !directory_is_common(directory))
+			return directory;
 	}
-	pool_done(&tree.pool);
-	return is_found;
-}
-
-static bool is_special(const struct listed_file *file)
-{
-	return S_ISSOCK(file->status.stx_mode) || S_ISFIFO(file->status.stx_mode);
-}
-
-bool links_suit_overlay(const struct setup *setup, const char *directory)
-{
-	struct listing tree = {.setup = setup, .is_skipped = is_workspace};
-	bool is_suitable = !directory_is_system(directory) && !directory_is_public(directory);
-
-	if (is_suitable)
-		(void)listing_add(&tree, &directory, 1);
-	for (size_t i = 0; is_suitable && i < tree.count; i++) {
-		const struct statx *status = &tree.items[i].status;
-
-		is_suitable = !is_special(&tree.items[i]) &&
-			      (geteuid() == 0 ||
-				  (status->stx_uid == geteuid() && status->stx_gid == getegid()));
-	}
-	pool_done(&tree.pool);
-	return is_suitable;
-}
-
-void links_expose(const struct setup *setup, const char *target)
-{
-	struct drill_names *exposed = &setup->isolation->exposed;
-
-	drill_names_add(setup->pool, exposed, target);
-	setup->request->warn(setup->request->warn_context,
-	    pool_format(setup->pool,
-		"A symbolic link leads to %s, which the drill can't copy. If the command writes "
-		"through that link, it changes your original files",
-		obstacles_quote_path(setup->pool, target)));
+	return NULL;
 }
 
 /* Returns true if 'path' is in the user's estate or client configuration. */
@@ -118,128 +82,117 @@ static bool is_in_estate(const struct isolation *isolation, const char *path)
 	return false;
 }
 
+/* Returns true if the command could create or change a file through a link to 'target'. */
+static bool is_changeable(const struct setup *setup, const char *target)
+{
+	struct listing tree = {.setup = setup};
+	bool is_found =
+	    access(file_exists(target) ? target : parent_of(setup->pool, target), W_OK) == 0;
+
+	if (!is_found)
+		(void)listing_add(&tree, &target, 1);
+	for (size_t i = 0; !is_found && i < tree.count; i++)
+		is_found = !S_ISLNK(tree.items[i].status.stx_mode) &&
+			   listed_file_is_changeable(&tree.items[i]);
+	pool_done(&tree.pool);
+	return is_found;
+}
+
 /*
- * Returns true if a link's target needs no private directory of its own. A mirror can be
- * incomplete, so the target of a link in the working directory gets one even if it is inside
- * another one.
+ * Makes 'path' private, if that is possible and necessary. A mirror can be incomplete, so an
+ * important target gets its own entry even if it is inside another private directory.
  */
-static bool is_private(const struct setup *setup, const struct private_directories *found,
-    const struct user_link *link)
+static void add_target(const struct setup *setup, const char *path, bool is_important,
+    struct private_directories *found)
 {
-	const struct isolation *isolation = setup->isolation;
-	const bool is_nearby = path_within(isolation->directory, link->path) != NULL;
-
-	if (is_in_estate(isolation, link->target))
-		return true;
-	for (size_t i = 0; i < found->count; i++) {
-		const struct private_directory *other = &found->items[i];
-		const char *rest = path_within(
-		    other->link_target ? other->link_target : other->path, link->target);
-
-		if (rest && !other->is_optional && !other->only_links &&
-		    (!is_nearby || rest[0] == '\0'))
-			return true;
-	}
-	for (size_t i = 0; i < isolation->exposed.count; i++) {
-		if (strcmp(isolation->exposed.items[i], link->target) == 0)
-			return true;
-	}
-	return path_within(isolation->directory, link->target) ||
-	       path_within(setup->request->workspace, link->target);
-}
-
-/* Returns the root of the Git checkout that contains 'directory', or NULL. */
-static const char *find_checkout(struct pool *pool, const char *directory)
-{
-	for (; directory[0] == '/' && directory[1] != '\0';
-	     directory = parent_of(pool, directory)) {
-		if (file_exists(pool_format(pool, "%s/.git", directory)))
-			return directory;
-	}
-	return NULL;
-}
-
-/* Makes 'directory' private if that is possible. The directory may be NULL. */
-static void add_surroundings(
-    const struct setup *setup, const char *directory, struct private_directories *found)
-{
-	if (!directory || directory_is_common(directory) || found->count >= DIRECTORIES_MAX ||
-	    path_within(setup->isolation->directory, directory))
+	if (found->count >= DIRECTORIES_MAX || path_within(setup->isolation->directory, path))
 		return;
 	for (size_t i = 0; i < found->count; i++) {
 		const struct private_directory *other = &found->items[i];
-		const char *path = other->link_target ? other->link_target : other->path;
+		const char *rest = path_within(other->path, path);
 
-		if (path_within(path, directory) && !directory_is_public(path))
+		if (rest &&
+		    (rest[0] == '\0' || !(is_important || other->is_optional || other->only_links)))
 			return;
 	}
-	*POOL_ADD(setup->pool, found->items, found->count) = (struct private_directory){
-	    .path = directory, .is_optional = true, .link_target = directory};
+	*POOL_ADD(setup->pool, found->items, found->count) =
+	    (struct private_directory){.path = path, .is_target = true};
 }
 
 /*
  * Returns the directory whose files a command is likely to use along with a link's target. That is
- * the target's Git checkout, its installation prefix, or its parent.
+ * the target's Git checkout, its installation prefix, or its parent. If many programs share that
+ * directory, returns the target itself.
  */
 static const char *surroundings_of(struct pool *pool, const char *target)
 {
-	const char *parent = parent_of(pool, target), *checkout = find_checkout(pool, parent);
-	const bool is_bin = strcmp(parent + file_directory_length(parent), "bin") == 0;
+	const char *parent = parent_of(pool, target), *around = links_find_checkout(pool, parent);
 
-	if (checkout && !directory_is_common(checkout))
-		return checkout;
-	return is_bin ? parent_of(pool, parent) : parent;
+	if (!around)
+		around = has_name(parent, "bin") ? parent_of(pool, parent) : parent;
+	return directory_is_common(around) ? target : around;
 }
 
+/* Shortens a link's resolved target to the file or directory that must be private. */
+static const char *target_of(struct pool *pool, const char *real)
+{
+	const char *path = pool_text(pool, real);
+
+	/* A Git worktree keeps most of its data two levels up, in the main repository. */
+	if (file_exists_in(path, "commondir") && has_name(parent_of(pool, path), "worktrees"))
+		return parent_of(pool, parent_of(pool, path));
+	while (path[0] == '/' && access(parent_of(pool, path), F_OK) != 0 && errno == ENOENT)
+		path = parent_of(pool, path);
+	return path;
+}
+
+/* Records a link in the directory 'root', or a path that the command uses if 'root' is NULL. */
 static void add_link(const struct setup *setup, const char *root, const char *path,
     struct private_directories *found)
 {
 	struct isolation *isolation = setup->isolation;
-	struct user_link link;
+	struct pool *pool = setup->pool;
+	struct user_link *link;
 	char real[PATH_MAX];
-	struct stat status;
-	bool is_directory;
 
-	*POOL_ADD(setup->pool, isolation->all_links.items, isolation->all_links.count) =
-	    pool_text(setup->pool, path);
-	if (!links_resolve(path, real) || path_within(root, real) || path_is_installed(real))
+	if (!links_resolve(path, real) || is_in_estate(isolation, real))
 		return;
-	link = (struct user_link){
-	    pool_text(setup->pool, path), first_missing(setup->pool, pool_text(setup->pool, real))};
-	*POOL_ADD(setup->pool, isolation->links, isolation->n_links) = link;
-	if (is_private(setup, found, &link) || !is_changeable(setup, link.target))
+	link = POOL_ADD(pool, isolation->links, isolation->n_links);
+	*link = (struct user_link){root ? pool_text(pool, path) : NULL, target_of(pool, real)};
+	link->leads_out = !(root && path_within(root, real)) &&
+			  !path_within(isolation->directory, real) && !path_is_installed(real) &&
+			  is_changeable(setup, link->target);
+	if (!link->leads_out || directory_is_system(real) || directory_is_public(real))
 		return;
-	is_directory = stat(real, &status) == 0 && S_ISDIR(status.st_mode);
-	if (found->count >= DIRECTORIES_MAX || directory_is_system(real) ||
-	    directory_is_public(real)) {
-		links_expose(setup, link.target);
-		return;
+	if (root == isolation->directory && !has_name(path, ".git")) {
+		add_target(setup, surroundings_of(pool, link->target), false, found);
+		add_target(setup, link->target, true, found);
+	} else if (file_exists_in(link->target, ".")) {
+		add_target(setup, link->target, false, found);
+	} else {
+		add_target(setup, surroundings_of(pool, link->target), false, found);
 	}
-	*POOL_ADD(setup->pool, found->items, found->count) = (struct private_directory){
-	    .path = is_directory ? link.target : parent_of(setup->pool, link.target),
-	    .link_target = link.target,
-	    .is_nearby = path_within(isolation->directory, path) != NULL};
 }
 
 static void search(const struct setup *setup, const char *root, struct private_directories *found)
 {
-	struct drill_names *special = &setup->isolation->special;
-	struct listing tree = {.setup = setup, .is_skipped = is_workspace};
+	struct listing tree = {.setup = setup};
 
 	if (!listing_add(&tree, &root, 1))
-		setup->request->warn(setup->request->warn_context,
+		isolation_warn(setup,
 		    pool_format(setup->pool,
 			"The directory %s is large, so the drill checks only its first %d files. "
-			"If "
-			"the command writes through a symbolic link in the rest of the directory, "
-			"it "
-			"can change your original files",
+			"If the command writes through a symbolic link in the rest of the "
+			"directory, it can change your original files",
 			obstacles_quote_path(setup->pool, root), LISTING_MAX));
 	for (size_t i = 0; i < tree.count; i++) {
-		if (S_ISLNK(tree.items[i].status.stx_mode))
-			add_link(setup, root, tree.items[i].path, found);
-		else if (is_special(&tree.items[i]))
-			drill_names_add(setup->pool, special, tree.items[i].path);
+		const char *path = tree.items[i].path;
+		const mode_t mode = tree.items[i].status.stx_mode;
+
+		if (S_ISLNK(mode) || (S_ISREG(mode) && has_name(path, ".git")))
+			add_link(setup, root, path, found);
+		else if (S_ISSOCK(mode) || S_ISFIFO(mode))
+			drill_names_add(setup->pool, &setup->isolation->special, path);
 	}
 	setup->pool->failed |= tree.pool.failed;
 	pool_done(&tree.pool);
@@ -247,14 +200,15 @@ static void search(const struct setup *setup, const char *root, struct private_d
 
 void links_find_targets(const struct setup *setup, struct private_directories *found)
 {
-	const char *directory = setup->isolation->directory;
+	const struct isolation *isolation = setup->isolation;
+	const char *checkout = links_find_checkout(setup->pool, isolation->directory);
 
-	search(setup, directory, found);
-	add_surroundings(setup, find_checkout(setup->pool, directory), found);
-	for (size_t i = 0; i < found->count; i++) {
-		if (found->items[i].is_nearby)
-			add_surroundings(setup,
-			    surroundings_of(setup->pool, found->items[i].link_target), found);
+	if (checkout)
+		add_link(setup, NULL, checkout, found);
+	search(setup, isolation->directory, found);
+	for (size_t i = 0; i < isolation->mentioned.count; i++) {
+		if (isolation->mentioned.items[i][0] != '/')
+			add_link(setup, NULL, isolation->mentioned.items[i], found);
 	}
 	search(
 	    setup, pool_format(setup->pool, "%s/" TRIAL_ESTATE, setup->request->workspace), found);
@@ -264,52 +218,101 @@ void links_find_targets(const struct setup *setup, struct private_directories *f
 
 		if (!directory_is_unused(setup, &other) &&
 		    !(other.is_optional && directory_is_public(other.path)))
-			search(setup, other.link_target ? other.link_target : other.path, found);
+			search(setup, other.path, found);
 	}
 }
 
-/* Returns true if a relative link in the template already leads to the copy of 'real'. */
-static bool leads_to_copy(const struct setup *setup, const char *link, const char *real)
+bool links_lead_to_copy(const struct setup *setup, const char *real)
 {
-	char reached[PATH_MAX], copy[PATH_MAX];
+	char copy[PATH_MAX], reached[PATH_MAX];
 
-	return !setup->isolation->has_mounts && links_resolve(link, reached) &&
-	       strcmp(reached, template_file(setup, real, copy)) == 0;
+	return is_in_estate(setup->isolation, real) ||
+	       !links_resolve(template_file(setup, real, copy), reached) ||
+	       strcmp(reached, real) != 0;
 }
 
-void links_append_target(const struct setup *setup, size_t number, const char *link,
-    const char *target, struct bytes *out)
+const char *links_retarget(
+    const struct setup *setup, size_t number, const char *link, const char *text)
 {
 	const struct isolation *isolation = setup->isolation;
-	char template[PATH_MAX], real[PATH_MAX];
-	const char *rest = path_within(template_file(setup, "", template), link);
+	char buffer[PATH_MAX], real[PATH_MAX], reached[PATH_MAX];
+	const char *rest = path_within(template_file(setup, "", buffer), link);
 	const char *original = rest ? rest : link;
-	const bool is_relative = target[0] != '/';
-	const bool is_mounted =
-	    isolation->has_mounts && path_within(isolation->directory, original);
+	const bool is_relative = text[0] != '/';
+	struct bytes redirected = BYTES_INIT;
+	bool has_copy;
 
 	/* A mirror's link to the file that it stands for must keep pointing to the original. */
-	if (strcmp(target, original) == 0 || (is_relative && !strstr(target, "..")) ||
-	    !links_resolve(original, real) || (is_relative && leads_to_copy(setup, link, real)))
-		bytes_append_text(out, target);
-	else if (!redirect_path(setup, number, real, out))
-		bytes_append_text(out, is_relative && !is_mounted ? real : target);
+	if (strcmp(text, original) == 0 || (is_relative && !strstr(text, "..")) ||
+	    !links_resolve(original, real))
+		return text;
+	has_copy = links_lead_to_copy(setup, real);
+	/* Without mounts, all copies are in one tree, where most relative links still work. */
+	if (is_relative && !isolation->has_mounts && links_resolve(link, reached) &&
+	    strcmp(reached, has_copy ? template_file(setup, real, buffer) : real) == 0)
+		return text;
+	if (has_copy && redirect_path(setup, number, real, &redirected))
+		return pool_take(setup->pool, &redirected);
+	if (!is_relative || (isolation->has_mounts && path_within(isolation->directory, original)))
+		return text;
+	return pool_text(setup->pool, real);
 }
 
-void links_list_rewritten(const struct setup *setup)
+bool links_is_rewritten(const struct setup *setup, const struct user_link *link)
+{
+	char copy[PATH_MAX], text[PATH_MAX];
+
+	return link->path && links_lead_to_copy(setup, parent_of(setup->pool, link->path)) &&
+	       links_read(template_file(setup, link->path, copy), text) &&
+	       strcmp(links_retarget(setup, 0, copy, text), text) != 0;
+}
+
+/*
+ * An overlay shows the user's links unchanged. Adds such a link to the template, so that each trial
+ * can rewrite it to point to a mirror.
+ */
+static int copy_if_overlaid(const struct setup *setup, const char *path, struct error *err)
+{
+	const struct private_directory *outer =
+	    directories_containing(&setup->isolation->others, path);
+	struct copy copy = copy_to_template(setup, COPY_MIRROR);
+	int rc;
+
+	if (!outer || !outer->has_overlay || path_within(setup->request->workspace, path))
+		return 0;
+	drill_names_add(setup->pool, &copy.pending, path);
+	rc = copy_ancestors(setup, path, err);
+	return rc == 0 ? copy_as_links(&copy, err) : rc;
+}
+
+int links_finish(const struct setup *setup, struct error *err)
 {
 	struct isolation *isolation = setup->isolation;
+	int rc = 0;
 
-	for (size_t i = 0; i < isolation->all_links.count; i++) {
-		const char *path = isolation->all_links.items[i];
-		char link[PATH_MAX], target[PATH_MAX], real[PATH_MAX];
-		struct bytes text = BYTES_INIT;
+	for (size_t i = 0; rc == 0 && i < isolation->n_links; i++) {
+		const struct user_link *link = &isolation->links[i];
+		const struct private_directory *outer =
+		    directories_containing(&isolation->others, link->target);
+		/* With mounts, only a rewritten link leads to a mirror. */
+		const bool is_private =
+		    outer && (link->path || !isolation->has_mounts || directory_is_guarded(outer));
 
-		if (!drill_read_link(template_file(setup, path, link), target) ||
-		    (links_resolve(path, real) && is_in_estate(isolation, real)))
-			continue;
-		links_append_target(setup, 0, link, target, &text);
-		if (strcmp(pool_take(setup->pool, &text), target) != 0)
-			drill_names_add(setup->pool, &isolation->uncopied, path);
+		if (link->path && outer && !outer->has_overlay)
+			rc = copy_if_overlaid(setup, link->path, err);
+		if (links_is_rewritten(setup, link))
+			drill_names_add(setup->pool, &isolation->uncopied, link->path);
+		if (link->leads_out && !is_private &&
+		    !trees_contain(&isolation->shared, link->target))
+			drill_names_add(setup->pool, &isolation->exposed, link->target);
 	}
+	isolation_warn_about(setup,
+	    "The drill can't copy these paths, which the command can reach through a symbolic link "
+	    "or a relative path: ",
+	    &isolation->exposed, ". If the command writes to them, it changes your original files");
+	for (size_t i = 0; i < isolation->shared.count; i++) {
+		drill_names_add(setup->pool, &isolation->exposed, isolation->shared.items[i]);
+		drill_names_add(setup->pool, &isolation->uncopied, isolation->shared.items[i]);
+	}
+	return rc;
 }

@@ -1,34 +1,41 @@
-/* Lists directory trees, both for the search for links and for the comparison after each run. */
+/* Lists directories for the copies, the search for links, and the comparison after each run. */
 #include "lab/drill/isolation.h"
+
+#include "base/array.h"
 
 #include <dirent.h>
 #include <fcntl.h>
 #include <string.h>
 #include <unistd.h>
 
+bool listing_read_directory(struct pool *pool, const char *path, struct drill_names *entries)
+{
+	const size_t first = entries->count;
+	DIR *directory = opendir(path);
+
+	if (!directory)
+		return false;
+	for (const struct dirent *entry; (entry = readdir(directory)) != NULL;) {
+		if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0)
+			*POOL_ADD(pool, entries->items, entries->count) =
+			    pool_format(pool, "%s/%s", path[1] != '\0' ? path : "", entry->d_name);
+	}
+	(void)closedir(directory);
+	if (entries->count > first)
+		array_sort((void *)(entries->items + first), entries->count - first,
+		    sizeof(*entries->items), compare_texts);
+	return true;
+}
+
 static void add_file(struct listing *listing, const char *path, bool is_root)
 {
 	struct listed_file file = {.path = path, .is_root = is_root};
 
-	if (!listing->is_skipped(listing->setup, path) &&
+	if (strcmp(path, listing->setup->request->workspace) != 0 &&
+	    !(listing->is_skipped && listing->is_skipped(listing->setup, path)) &&
 	    statx(AT_FDCWD, path, AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT,
 		STATX_BASIC_STATS | STATX_BTIME, &file.status) == 0)
 		*POOL_ADD(&listing->pool, listing->items, listing->count) = file;
-}
-
-static void add_entries(struct listing *listing, const char *path)
-{
-	DIR *directory = opendir(path);
-
-	for (const struct dirent *entry; directory && (entry = readdir(directory)) != NULL;) {
-		if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0)
-			add_file(listing,
-			    pool_format(&listing->pool, "%s/%s", path[1] != '\0' ? path : "",
-				entry->d_name),
-			    false);
-	}
-	if (directory)
-		(void)closedir(directory);
 }
 
 bool listing_add(struct listing *listing, const char *const *roots, size_t n_roots)
@@ -40,12 +47,16 @@ bool listing_add(struct listing *listing, const char *const *roots, size_t n_roo
 	for (size_t i = 0; i < n_roots; i++)
 		add_file(listing, roots[i], true);
 	for (size_t i = first; i < listing->count; i++) {
+		struct drill_names entries = {.count = 0};
+
 		if (!S_ISDIR(listing->items[i].status.stx_mode))
 			continue;
 		if (!is_unlimited && listing->count - first > LISTING_MAX)
 			return false;
-		listing->items[i].has_listed_entries = true;
-		add_entries(listing, listing->items[i].path);
+		listing->items[i].has_listed_entries =
+		    listing_read_directory(&listing->pool, listing->items[i].path, &entries);
+		for (size_t j = 0; j < entries.count; j++)
+			add_file(listing, entries.items[j], false);
 	}
 	return true;
 }

@@ -11,6 +11,7 @@ sources = files(
   'drill.c',
   'endpoints.c',
   'exports.c',
+  'fallback.c',
   'input.c',
   'isolation.c',
   'landlock.c',

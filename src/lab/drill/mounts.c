@@ -27,7 +27,7 @@ static const char *next_below(FILE *table, const char *directory)
 	return NULL;
 }
 
-bool mounts_exist_below(const char *directory)
+static bool has_mounts_below(const char *directory)
 {
 	FILE *table = setmntent(MOUNT_TABLE, "re");
 	bool exists;
@@ -37,6 +37,30 @@ bool mounts_exist_below(const char *directory)
 	exists = next_below(table, directory) != NULL;
 	(void)endmntent(table);
 	return exists;
+}
+
+/*
+ * An overlay disconnects sockets and named pipes, and lets only root change files that belong to
+ * another user or group. A link's target gets a mirror instead if it has such files.
+ */
+bool mounts_allow_overlay(const struct setup *setup, const struct private_directory *directory)
+{
+	struct listing tree = {.setup = setup};
+	bool is_allowed = !has_mounts_below(directory->path);
+
+	if (!is_allowed || !directory->is_target)
+		return is_allowed;
+	(void)listing_add(&tree, &directory->path, 1);
+	is_allowed = tree.count > 0 && S_ISDIR(tree.items[0].status.stx_mode);
+	for (size_t i = 0; is_allowed && i < tree.count; i++) {
+		const struct statx *status = &tree.items[i].status;
+
+		is_allowed = !S_ISSOCK(status->stx_mode) && !S_ISFIFO(status->stx_mode) &&
+			     (geteuid() == 0 ||
+				 (status->stx_uid == geteuid() && status->stx_gid == getegid()));
+	}
+	pool_done(&tree.pool);
+	return is_allowed;
 }
 
 /*
@@ -174,6 +198,10 @@ bool mounts_enter(const struct setup *setup, const char *sandbox)
 		if (!(other->has_overlay ? mount_overlay(setup, sandbox, i)
 					 : mount_read_only(other->path)) ||
 		    !restore_workspace(setup, other->path))
+			return false;
+	}
+	for (size_t i = 0; i < isolation->read_only.count; i++) {
+		if (!mount_read_only(isolation->read_only.items[i]))
 			return false;
 	}
 	return mount_working_directory(setup, sandbox) &&

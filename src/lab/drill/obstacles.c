@@ -65,7 +65,7 @@ static const char *explain_path(const struct setup *setup, const char *path)
 	if (path_within(setup->request->workspace, path) ||
 	    access(file_exists(path) ? path : parent, W_OK) != 0)
 		return NULL;
-	if (outer && !outer->has_overlay && !outer->link_target && isolation->has_mounts)
+	if (outer && !outer->has_overlay && !outer->is_target && isolation->has_mounts)
 		return pool_format(setup->pool,
 		    "The command couldn't write to %s. The drill made the directory %s read-only, "
 		    "because it couldn't create a private copy of that directory. Keep the file in "
@@ -73,7 +73,7 @@ static const char *explain_path(const struct setup *setup, const char *path)
 		    shown, obstacles_quote_path(setup->pool, outer->path));
 	if (isolation->has_mounts)
 		return NULL;
-	if (isolation_guards(isolation, path))
+	if (trees_contain(&isolation->guarded, path))
 		return pool_format(setup->pool,
 		    "The drill blocked a write to your original file %s. The drill can't "
 		    "redirect the write to a private copy, because %s. Keep the file in the "
@@ -317,32 +317,9 @@ const char *obstacles_suggest(const struct setup *setup)
 	return pool_take(setup->pool, &text);
 }
 
-static void warn_about(
-    const struct setup *setup, const char *introduction, const struct drill_names *paths)
-{
-	struct bytes text = BYTES_INIT;
-
-	if (paths->count == 0)
-		return;
-	bytes_append_text(&text, introduction);
-	drill_append_paths(paths, &text);
-	setup->request->warn(setup->request->warn_context, pool_take(setup->pool, &text));
-}
-
 void obstacles_name_paths(const struct setup *setup)
 {
-	const struct isolation *isolation = setup->isolation;
-	struct drill_names moved = {.count = 0};
-
-	for (size_t i = 0; i < isolation->others.count; i++) {
-		if (!directory_is_guarded(&isolation->others.items[i]))
-			drill_names_add(setup->pool, &moved, isolation->others.items[i].path);
-	}
-	warn_about(setup,
-	    "The command might have failed because hard-coded paths don't lead to the drill's "
-	    "copies of these paths: ",
-	    &moved);
-	warn_about(setup,
+	isolation_warn_about(setup,
 	    "The command might have failed because the drill couldn't copy these paths exactly: ",
-	    &isolation->uncopied);
+	    &setup->isolation->uncopied, "");
 }

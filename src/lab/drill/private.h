@@ -106,6 +106,11 @@ MUST_CHECK int isolation_begin(struct setup *setup, struct error *err);
 MUST_CHECK int isolation_allow_rename(
     const struct setup *setup, bool *has_changed, struct error *err);
 /*
+ * After the first baseline run has failed, tries another treatment of the targets of the user's
+ * links. Sets '*has_changed' to false if there is nothing left to try.
+ */
+MUST_CHECK int isolation_fall_back(const struct setup *setup, bool *has_changed, struct error *err);
+/*
  * Records in 'drill' how the user's files were protected, and frees what isolation_begin()
  * allocated. Call this even if isolation_begin() failed.
  */

@@ -1,10 +1,10 @@
 /*
  * Detects whether the tested command changed the user's files, by comparing their metadata before
- * and after each run. The comparison covers the user's estates, the originals that links expose,
- * and, without a mount namespace, the originals of all private directories.
+ * and after each run. The comparison covers the user's estates, the exposed link targets, and the
+ * original of each private directory that isn't hidden by a mount.
  *
  * Other programs keep running during a drill, so a change counts only if the command could have
- * made it. The neighbors of the copies are compared only once, and cause only a warning.
+ * made it. The neighbors mostly belong to those programs, so they are compared only once.
  */
 #include "lab/drill/isolation.h"
 
@@ -41,8 +41,7 @@ static bool is_ignored(const struct setup *setup, const char *path)
 				strcmp(rest, "/client/run") == 0 || strstr(rest, "-shm")))
 			return true;
 	}
-	return path[0] != '/' || strcmp(name_of(path), ".cache") == 0 ||
-	       strcmp(path, setup->request->workspace) == 0;
+	return path[0] != '/' || strcmp(name_of(path), ".cache") == 0;
 }
 
 static bool is_estate_file(const struct setup *setup, const char *path)
@@ -73,23 +72,27 @@ static void add_estates(struct listing *listing)
 	}
 }
 
+/* Other programs constantly change the system's directories and those such as /tmp. */
+static void add_tree(struct listing *listing, const char *path)
+{
+	if (!directory_is_system(path) && !directory_is_public(path))
+		(void)listing_add(listing, &path, 1);
+}
+
 void watch_begin(const struct setup *setup, struct listing *listing)
 {
 	const struct isolation *isolation = setup->isolation;
-	struct drill_names exposed = {.count = 0};
 
 	*listing = (struct listing){.setup = setup, .is_skipped = is_ignored};
 	add_estates(listing);
-	/* Other programs constantly change the system's directories and those such as /tmp. */
-	for (size_t i = 0; i < isolation->exposed.count; i++) {
-		const char *path = isolation->exposed.items[i];
-
-		if (!directory_is_system(path) && !directory_is_public(path))
-			*POOL_ADD(&listing->pool, exposed.items, exposed.count) = path;
-	}
-	(void)listing_add(listing, exposed.items, exposed.count);
 	for (size_t i = 0; !isolation->has_mounts && i < isolation->guarded.count; i++)
 		(void)listing_add(listing, &isolation->guarded.items[i], 1);
+	for (size_t i = 0; i < isolation->others.count; i++) {
+		if (!directory_is_guarded(&isolation->others.items[i]))
+			add_tree(listing, isolation->others.items[i].path);
+	}
+	for (size_t i = 0; i < isolation->exposed.count; i++)
+		add_tree(listing, isolation->exposed.items[i]);
 	array_sort(listing->items, listing->count, sizeof(*listing->items), compare_texts);
 }
 
@@ -141,8 +144,10 @@ static bool has_new_times(const struct statx *old, const struct statx *now)
 struct changes {
 	const struct setup *setup;
 	glob_t descriptors; /* The open files of all processes. They are listed on first use. */
-	struct bytes text;  /* A description of the first few changes to the user's files. */
-	size_t count;
+	struct change_list {
+		struct bytes text; /* A description of the first few changes. */
+		size_t count;
+	} guarded, unguarded;
 	const char *last_path;
 	bool has_estate;
 };
@@ -174,7 +179,8 @@ static bool can_reach(const struct setup *setup, const struct listed_file *file)
 {
 	const char *parent = pool_copy(setup->pool, file->path, file_directory_length(file->path));
 
-	return !(setup->isolation->has_mounts && isolation_guards(setup->isolation, file->path)) &&
+	return !(setup->isolation->has_mounts &&
+		   trees_contain(&setup->isolation->guarded, file->path)) &&
 	       (listed_file_is_changeable(file) || access(parent, W_OK) == 0);
 }
 
@@ -192,13 +198,19 @@ static bool can_write(const struct setup *setup, const struct listed_file *file)
 static void add_change(
     struct changes *changes, const char *before, const char *path, const char *after)
 {
+	const struct setup *setup = changes->setup;
+	const bool is_estate = is_estate_file(setup, path);
+	struct change_list *list = is_estate || trees_contain(&setup->isolation->guarded, path)
+				       ? &changes->guarded
+				       : &changes->unguarded;
+
 	if (changes->last_path && strcmp(changes->last_path, path) == 0)
 		return;
 	changes->last_path = path;
-	changes->has_estate |= is_estate_file(changes->setup, path);
-	if (changes->count++ < CHANGES_SHOWN)
-		bytes_append_format(&changes->text, "%s%s%s %s", changes->count > 1 ? "; " : "",
-		    before, obstacles_quote_path(changes->setup->pool, path), after);
+	changes->has_estate |= is_estate;
+	if (list->count++ < CHANGES_SHOWN)
+		bytes_append_format(&list->text, "%s%s%s %s", list->count > 1 ? "; " : "", before,
+		    obstacles_quote_path(setup->pool, path), after);
 }
 
 static void compare_file(
@@ -252,45 +264,57 @@ static void find_changes(
 		if (old || file->is_root || covers_parent(before, file->path))
 			compare_file(changes, old, file);
 	}
-	if (changes->count > CHANGES_SHOWN)
-		bytes_append_format(&changes->text, "; and %zu more %s",
-		    COUNTED(changes->count - CHANGES_SHOWN, "change"));
 	globfree(&changes->descriptors);
 }
 
-static int report_changes(struct changes *changes, struct error *err)
+static const char *describe(struct pool *pool, struct change_list *list)
 {
-	if (changes->has_estate)
+	if (list->count > CHANGES_SHOWN)
+		bytes_append_format(&list->text, "; and %zu more %s",
+		    COUNTED(list->count - CHANGES_SHOWN, "change"));
+	return pool_take(pool, &list->text);
+}
+
+static int compare(const struct listing *before, const struct listing *after, struct error *err)
+{
+	const struct setup *setup = before->setup;
+	struct changes changes = {
+	    .setup = setup, .guarded.text = BYTES_INIT, .unguarded.text = BYTES_INIT};
+
+	setup->pool->failed |= before->pool.failed || after->pool.failed;
+	if (!setup->pool->failed)
+		find_changes(before, after, &changes);
+	if (changes.unguarded.count > 0)
+		isolation_warn(setup,
+		    pool_format(setup->pool,
+			"The command or another program changed original files that the drill "
+			"doesn't protect (%s). The changes have not been undone",
+			describe(setup->pool, &changes.unguarded)));
+	if (changes.has_estate)
 		return error_raisef(err, ERR_RUN,
 		    "The drill stopped because the command or another program changed your own "
 		    "estate (%s). The changes have not been undone. If the command connects to "
 		    "your own 'localhsm serve' process, change the command to use the address in "
 		    "AWS_ENDPOINT_URL instead",
-		    bytes_text(&changes->text));
-	return error_raisef(err, ERR_RUN,
-	    "The drill stopped because your original files changed while the command was running "
-	    "(%s). The changes have not been undone. The drill couldn't prevent the changes, "
-	    "because %s. Keep the command's files in the working directory, and use relative "
-	    "paths. If another program made the changes, stop that program and run the drill again",
-	    bytes_text(&changes->text),
-	    changes->setup->isolation->has_mounts ? "it couldn't mount a copy over a link's target"
-						  : changes->setup->isolation->why_no_mounts);
+		    describe(setup->pool, &changes.guarded));
+	if (changes.guarded.count > 0)
+		return error_raisef(err, ERR_RUN,
+		    "The drill stopped because your original files changed while the command was "
+		    "running (%s). The changes have not been undone. The drill couldn't prevent "
+		    "the changes, because %s. Keep the command's files in the working directory, "
+		    "and use relative paths. If another program made the changes, stop that "
+		    "program and run the drill again",
+		    describe(setup->pool, &changes.guarded), setup->isolation->why_no_mounts);
+	return pool_check(setup->pool, err);
 }
 
 int watch_check(const struct setup *setup, const struct listing *before, struct error *err)
 {
-	struct changes changes = {.setup = setup, .text = BYTES_INIT};
 	struct listing after;
 	int rc;
 
 	watch_begin(setup, &after);
-	setup->pool->failed |= before->pool.failed || after.pool.failed;
-	if (!setup->pool->failed)
-		find_changes(before, &after, &changes);
-	rc = pool_check(setup->pool, err);
-	if (rc == 0 && changes.count > 0)
-		rc = report_changes(&changes, err);
-	bytes_done(&changes.text);
+	rc = compare(before, &after, err);
 	pool_done(&after.pool);
 	return rc;
 }
@@ -302,7 +326,6 @@ static void list_neighbors(const struct setup *setup, struct listing *listing)
 	*listing = (struct listing){.setup = setup, .is_skipped = is_ignored};
 	(void)listing_add(listing, neighbors->items, neighbors->count);
 	array_sort(listing->items, listing->count, sizeof(*listing->items), compare_texts);
-	setup->pool->failed |= listing->pool.failed;
 }
 
 void watch_begin_neighbors(const struct setup *setup)
@@ -313,20 +336,13 @@ void watch_begin_neighbors(const struct setup *setup)
 void watch_end_neighbors(const struct setup *setup)
 {
 	struct listing *before = &setup->isolation->neighbors_before, after;
-	struct changes changes = {.setup = setup, .text = BYTES_INIT};
+	struct error ignored = ERROR_INIT;
 
 	if (!before->setup)
 		return;
 	list_neighbors(setup, &after);
-	if (!setup->pool->failed)
-		find_changes(before, &after, &changes);
-	if (changes.count > 0)
-		setup->request->warn(setup->request->warn_context,
-		    pool_format(setup->pool,
-			"The command or another program changed original files that the drill "
-			"doesn't protect (%s). The changes have not been undone",
-			bytes_text(&changes.text)));
-	bytes_done(&changes.text);
+	/* watch_check() has already judged any guarded files among the neighbors. */
+	(void)compare(before, &after, &ignored);
 	pool_done(&after.pool);
 	pool_done(&before->pool);
 	*before = (struct listing){.setup = NULL};

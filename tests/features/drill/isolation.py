@@ -65,7 +65,14 @@ def one_of(machines):
 # The three modes of protection, each as root and as an ordinary user.
 WATCH_ONLY = {f"{name} without Landlock": [*machine, *WITHOUT_LANDLOCK] for name, machine in WITHOUT_MOUNTS.items()}
 ALL_MODES = {name: machine for name, machine in (MACHINES | WATCH_ONLY).items() if name != "container"}
-EACH_MODE = one_of(WITH_MOUNTS) + one_of(WITHOUT_MOUNTS) + one_of(WATCH_ONLY)
+NO_MOUNTS = one_of(WITHOUT_MOUNTS) + one_of(WATCH_ONLY)
+EACH_MODE = one_of(WITH_MOUNTS) + NO_MOUNTS
+
+GIT = ["git", "-c", "user.name=Test", "-c", "user.email=test@example.com", "-c", "maintenance.auto=false"]
+
+
+def git(directory, *words):
+    subprocess.run([*GIT, *words], cwd=directory, env={"PATH": os.environ["PATH"]}, capture_output=True, check=True)
 
 
 def with_mount(*arguments):
@@ -93,10 +100,6 @@ class IsolationCase(DrillCase):
         result = self.estate.run(*machine, "localhsm", *words, "--", "bash", "script.sh", env=self.env, **more)
         self.assertEqual((self.estate.tables(), files_of(self.estate.client), files_of(self.estate.home)), before)
         return result
-
-    def uncopied(self, data):
-        """Returns the uncopied paths in the test's own directory. The paths above it depend on other tests."""
-        return [path for path in data["uncopied-paths"] if path.startswith(self.estate.dir + "/")]
 
     def passes(self, machine, script, *options, **more):
         result = self.start(machine, script, "drill", *(options or ONE_TRIAL), **more)
@@ -231,7 +234,7 @@ class DirectoryTest(IsolationCase):
                 result = self.start(machine, f"echo >{path}; carol", "drill")
                 self.assertIn(f"blocked a write to your original file {path}.", result.data)
         for machine in one_of(WITHOUT_MOUNTS):
-            limit = self.passes(machine, f"touch {self.user}/new || :; carol")["limits"][0]
+            limit, = self.passes(machine, f"touch {self.user}/new || :; carol")["limits"]
             self.assertIn(self.user + "/new", limit["reason"])
         self.assertEqual(os.listdir(self.user), [".local"])
 
@@ -483,15 +486,8 @@ class LinkTest(OutsideCase):
         os.symlink(self.outside, self.estate.path("tmp"))
         for machine in EACH_MODE:
             result = self.start(machine, "echo started; false", "drill")
-            self.assertIn(f"A symbolic link leads to {self.outside},", result.stderr.partition("started")[0])
-
-    def test_target_that_is_too_large_is_named_and_compared(self):
-        os.symlink(self.secret.parent, self.estate.path("secrets"))
-        self.secret.write_bytes(bytes(2 << 20))
-        for machine in one_of(WITHOUT_MOUNTS) + one_of(WATCH_ONLY):
-            result = self.start(machine, "echo new >>secrets/admin; carol", "drill", "--max-copy", "1")
-            self.assertIn(f"which the command might change: {self.secret}.", result.stderr)
-            self.assertIn(f"{self.secret} was modified", result.data)
+            self.assertIn(f"symbolic link or a relative path: {self.outside}.",
+                          result.stderr.partition("started")[0])
 
     def test_link_in_a_large_directory_of_the_home_directory_leads_to_a_copy(self):
         fill(self.user + "/backups", 120)
@@ -530,23 +526,39 @@ class LinkTest(OutsideCase):
         os.symlink(job, self.estate.path("config"))
         self.keeps_originals(EACH_MODE, "touch config/../../.git/HEAD; ln config/../../.git/HEAD config/$$")
 
-    def test_link_above_the_copies_is_named_and_a_change_causes_a_warning(self):
+    def drill_release(self, machine, script):
+        """Runs a passing drill two levels below the directory that contains 'secrets'."""
         job = self.outside / "releases/1"
-        job.mkdir(parents=True)
-        (job / "job.sh").write_text(PRELUDE + "echo new >>../../secrets/admin; carol")
-        for machine in one_of(WITHOUT_MOUNTS) + one_of(WATCH_ONLY):
-            result = self.estate.run(*machine, "localhsm", "drill", *ONE_TRIAL, "--", "bash", "job.sh", cwd=job,
-                                     env=self.env, check=True)
-            self.assertIn(f"can reach through '..': {self.secret.parent}", result.stderr)
-            self.assertIn(str(self.secret.parent), result.data["uncopied-paths"])
+        job.mkdir(parents=True, exist_ok=True)
+        (job / "job.sh").write_text(PRELUDE + f"set -e; {script}; carol")
+        return self.estate.run(*machine, "localhsm", "drill", *ONE_TRIAL, "--", "bash", "job.sh", cwd=job, env=self.env,
+                               check=True)
+
+    def test_relative_path_in_the_script_leads_to_a_copy(self):
+        for machine in EACH_MODE:
+            result = self.drill_release(machine, '[ "$(find ../../secrets -type f)" ]; echo new >../../secrets/admin')
+            self.assertEqual((self.secret.read_text(), result.data["uncopied-paths"]), ("old\n", []))
+
+    def test_without_mounts_a_change_through_a_computed_relative_path_causes_a_warning(self):
+        for machine in NO_MOUNTS:
+            result = self.drill_release(machine, "up=..; echo new >>$up/$up/secrets/admin")
             self.assertIn(f"{self.secret} was modified", result.stderr)
 
-    def test_hard_coded_write_to_a_target_stops_the_drill(self):
+    def test_repository_of_a_git_worktree_is_copied(self):
+        repository, job = self.outside / "main", self.outside / "releases/1"
+        git(self.outside, "init", "main")
+        git(repository, "commit", "--allow-empty", "--message", "first")
+        git(repository, "worktree", "add", job)
+        before = files_of(repository)
+        for machine in EACH_MODE:
+            self.drill_release(machine, f"git add job.sh; {shlex.join(GIT)} commit --allow-empty --message second")
+            self.assertEqual(files_of(repository), before)
+
+    def test_hard_coded_write_to_a_target_causes_a_warning(self):
         os.symlink(self.secret.parent, self.estate.path("secrets"))
-        for machine in one_of(WITHOUT_MOUNTS) + one_of(WATCH_ONLY):
-            result = self.start(machine, f"echo new >>{self.secret}; carol", "drill", *ONE_TRIAL)
-            self.assertRefused(result)
-            self.assertIn(f"{self.secret} was modified", result.data)
+        for machine in NO_MOUNTS:
+            result = self.start(machine, f"echo new >>{self.secret}; carol", "drill", *ONE_TRIAL, check=True)
+            self.assertEqual(result.stderr.count(f"{self.secret} was modified"), 1)
 
     def test_dangling_link_whose_target_has_no_parent_leads_to_a_copy(self):
         os.symlink(self.outside / "state/hsm", self.estate.path("state"))
@@ -565,27 +577,106 @@ class LinkTest(OutsideCase):
             result = self.start(machine, "carol || ln script.sh secrets/retry", "drill", *ONE_TRIAL)
             self.assertIn("user-create:1:throttled might have failed only because of the drill", result.stderr)
 
-    def test_rewritten_link_and_its_target_are_named(self):
+    def test_rewritten_link_is_named(self):
         link = self.estate.path("secrets")
         os.symlink(self.secret.parent, link)
         for machine in one_of(WITHOUT_MOUNTS):
-            self.assertEqual(self.uncopied(self.passes(machine, "carol")), [link])
-            result = self.start(machine, f"[ $(readlink secrets) = {self.secret.parent} ]; carol", "drill")
-            self.assertIn(f"copies of these paths: {self.outside}, {self.secret.parent}", result.stderr)
-            self.assertIn(f"these paths exactly: {link}", result.stderr)
+            self.assertEqual(self.passes(machine, "carol")["uncopied-paths"], [link])
+            self.assertIn(f"these paths exactly: {link}", self.start(machine, "false", "drill").stderr)
 
     def test_warning_names_a_long_path_with_a_line_break_in_full(self):
         target = self.outside / ("a" * 200) / "drop\nbox"
         target.mkdir(parents=True)
-        target.chmod(0o1777)
+        for directory in target, target.parent:
+            directory.chmod(0o1777)
         os.symlink(target, self.estate.path("drop"))
-        self.assertRegex(self.start(["env"], "false", "drill").stderr, r"leads to \S+/a{200}/drop\S+box,")
+        self.assertRegex(self.start(["env"], "false", "drill").stderr, r"path: \S+/a{200}/drop\S+box\. ")
 
     def test_copied_links_keep_their_times(self):
         for link in self.estate.path("old"), self.user + "/old":
             os.symlink("missing", link)
             os.utime(link, (0, 0), follow_symlinks=False)
         self.keeps_originals(EACH_MODE, "[ $(find old ~/old -mtime +30 | wc -l) = 2 ]")
+
+
+class CorrectScriptTest(OutsideCase):
+    """Tests scripts that can't work with a mirror of a link's target."""
+
+    def link(self, target):
+        os.symlink(target, self.estate.path("secrets"))
+
+    def commit(self, script):
+        self.estate.write("script.sh", PRELUDE + BARE + "set -e\n" + script)
+        for words in ["init"], ["add", "."], ["commit", "--message", "first"]:
+            git(self.estate.work, *words)
+
+    def test_tracked_absolute_link_leaves_the_checkout_clean(self):
+        script = "git diff --exit-code; grep old secrets/admin"
+        self.link(self.secret.parent)
+        self.commit(script + "\ncarol")
+        result = self.keeps_originals(EACH_MODE, script)
+        if WITHOUT_MOUNTS:
+            self.assertIn(f"which the command might change: {self.secret.parent}.", result.stderr)
+            self.assertEqual(result.data["uncopied-paths"], [str(self.secret.parent)])
+
+    @unittest.skipIf(LANDLOCK_VERSION < 3, "it needs Landlock")
+    def test_script_that_checks_a_link_cannot_overwrite_its_target(self):
+        script = "git diff --quiet; echo new >secrets/admin; carol"
+        self.link(self.secret.parent)
+        self.commit(script)
+        for machine in one_of(WITHOUT_MOUNTS):
+            self.assertIn(f"blocked a write to your original file {self.secret}.",
+                          self.start(machine, script, "drill").data)
+            self.assertEqual(self.secret.read_text(), "old\n")
+
+    def test_new_file_is_visible_through_a_link_and_a_hard_coded_path(self):
+        self.link(os.path.relpath(self.secret.parent, self.estate.work))
+        script = f"echo new >secrets/next; grep new {self.secret.parent}/next; rm secrets/next; carol"
+        for machine in EACH_MODE:
+            result = self.start(machine, script, "drill", *ONE_TRIAL, check=True)
+            self.assertEqual(f"which the command might change: {self.secret.parent}." in result.stderr,
+                             machine in NO_MOUNTS)
+            self.assertEqual(files_of(self.outside), {str(self.secret): b"old\n"})
+
+    def test_target_that_cannot_have_an_overlay_is_shared_too(self):
+        self.link(self.secret.parent)
+        os.mkfifo(self.secret.with_name("pipe"))
+        for machine in one_of(WITH_MOUNTS):
+            for script in (f"touch secrets/next; rm {self.secret.parent}/next",
+                           f'[ $(dirname "$(readlink secrets)") = {self.outside} ]; touch secrets/next && exit 1'):
+                data = self.passes(machine, script + "; carol")
+                self.assertEqual((data["protection"], data["uncopied-paths"]),
+                                 ("mount-namespace", [str(self.secret.parent)]))
+
+    def test_target_that_the_script_overwrites_is_never_shared(self):
+        self.link(self.secret.parent)
+        for machine in NO_MOUNTS:
+            result = self.start(machine, f"echo newer >secrets/admin; grep new {self.secret}; carol", "drill")
+            self.assertRefused(result)
+            self.assertIn(f"hard-coded path to reach these paths: {self.secret.parent}.", result.stderr)
+            self.assertEqual(self.secret.read_text(), "old\n")
+
+    def test_script_that_fails_for_another_reason_changes_no_original(self):
+        self.link(self.secret.parent)
+        # The second script fails only in strict mode, which the drill then turns off for one run.
+        for script in ("touch secrets/next; false",
+                       "localhsm set | jq -e '.data.strict == \"off\"'; echo new >secrets/admin"):
+            for machine in NO_MOUNTS:
+                result = self.start(machine, script, "drill")
+                self.assertRefused(result)
+                self.assertEqual("succeeds when strict mode is off" in result.data, "strict" in script)
+                self.assertEqual(files_of(self.outside), {str(self.secret): b"old\n"})
+
+    def test_append_to_a_file_that_is_too_large_to_copy_is_named_and_reported(self):
+        self.link(self.secret.parent)
+        self.secret.write_bytes(bytes(2 << 20))
+        for machine in NO_MOUNTS:
+            result = self.start(machine, "echo new >>secrets/admin; carol", "drill", *ONE_TRIAL, "--max-copy", "1",
+                                check=True)
+            before, change, _ = result.stderr.partition(f"{self.secret} was modified")
+            self.assertTrue(change, result.stderr)
+            self.assertIn(f"which the command might change: {self.secret}.", before)
+            self.assertIn(str(self.secret), result.data["uncopied-paths"])
 
 
 def fill(directory, count):
@@ -608,22 +699,23 @@ class MirrorTest(OutsideCase):
             os.utime(directory, (0, 0))
         result = self.keeps_originals(ALL_MODES.values(), """[ $(find ~/requests -type f | wc -l) = 120 ]
             [ $(find ~/requests done -type d -mtime +30 | wc -l) = 2 ]""")
-        self.assertEqual(self.uncopied(result.data), [])
+        self.assertEqual((result.data["uncopied-paths"], result.data["limits"], result.stderr.count("..")),
+                         ([], [], 0))
 
     def test_directory_that_does_not_fit_is_named_before_the_first_run_and_in_the_result(self):
         requests = self.user + "/requests"
         fill(requests, 120)
-        for machine in one_of(WITHOUT_MOUNTS) + one_of(WATCH_ONLY):
+        for machine in NO_MOUNTS:
             result = self.keeps_originals([machine], "[ -e ~/requests/0.wrapped ]", "--max-copy", "1")
             self.assertIn(f"which the command might change: {requests}.", result.stderr)
-            self.assertEqual(self.uncopied(result.data), [requests])
+            self.assertEqual(result.data["uncopied-paths"], [requests])
             self.assertIn(requests, result.data["limits"][0]["reason"])
 
     def test_result_names_a_socket_that_the_copy_lacks(self):
         with socket.socket(socket.AF_UNIX) as agent:
             agent.bind(self.estate.path("agent"))
             for machine in EACH_MODE:
-                self.assertEqual(self.uncopied(self.passes(machine, "carol")), [self.estate.path("agent")])
+                self.assertEqual(self.passes(machine, "carol")["uncopied-paths"], [self.estate.path("agent")])
 
 
 class ComparisonTest(OutsideCase):

@@ -171,7 +171,7 @@ class KnownFaultsTest(DrillCase):
     def test_report_notes_that_reruns_were_not_tested_with_lag(self):
         script = (f"localhsm cloudhsmv2 create-hsm --cluster-id {self.estate.clusters['source']} "
                   f"--availability-zone {self.estate.zone()}")
-        limit = self.run_drill(script, "--only", "CreateHsm:1:killed").data["limits"][0]
+        limit, = self.run_drill(script, "--only", "CreateHsm:1:killed").data["limits"]
         self.assertIn("set lag realistic", limit["reason"])
 
     def test_rejected_login_is_not_a_finding_if_the_script_recovers(self):
