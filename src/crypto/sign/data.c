@@ -3,7 +3,9 @@
 
 #include "base/error.h"
 #include "crypto/private.h"
+#include "localhsm/openssl-features.h"
 
+#include <openssl/crypto.h>
 #include <openssl/params.h>
 #include <stdio.h>
 #include <string.h>
@@ -48,6 +50,17 @@ static bool has_ed25519ph_of_digest(void)
 	EVP_SIGNATURE_free(signature);
 	crypto_clear_errors();
 	return found;
+}
+
+struct openssl_features openssl_find_features(void)
+{
+	crypto_start();
+	return (struct openssl_features){
+	    .version = OpenSSL_version(OPENSSL_VERSION_STRING),
+	    .has_ml_dsa = crypto_has_ml_dsa(),
+	    .has_ed25519ph = has_ed25519ph(),
+	    .has_ed25519ph_of_digest = has_ed25519ph_of_digest(),
+	};
 }
 
 static int check_library(const struct sign_parameters *parameters, struct error *err)

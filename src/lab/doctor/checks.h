@@ -61,6 +61,8 @@ void doctor_check_openssl(struct doctor *doctor);
  * reads each cluster's users.
  */
 void doctor_check_credentials(struct doctor *doctor);
+/* Reports the algorithms that this build's OpenSSL library lacks. */
+void doctor_check_algorithms(struct doctor *doctor);
 void doctor_check_server(struct doctor *doctor);
 void doctor_check_aws(struct doctor *doctor);
 

@@ -4,6 +4,7 @@
  */
 #include "base/text.h"
 #include "lab/doctor/checks.h"
+#include "localhsm/openssl-features.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -99,6 +100,33 @@ static void check_profiles(struct doctor *doctor)
 		    "unset AWS_PROFILE AWS_DEFAULT_PROFILE AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY "
 		    "AWS_SESSION_TOKEN && export AWS_CONFIG_FILE=/dev/null "
 		    "AWS_SHARED_CREDENTIALS_FILE=/dev/null AWS_EC2_METADATA_DISABLED=true");
+}
+
+/* A missing algorithm is a limit of the build, and not a fault in the setup, so it isn't a warning.
+ */
+void doctor_check_algorithms(struct doctor *doctor)
+{
+	const struct openssl_features openssl = openssl_find_features();
+	const char *missing[2];
+	size_t n_missing = 0;
+
+	if (!openssl.has_ml_dsa)
+		missing[n_missing++] = "ML-DSA";
+	if (!openssl.has_ed25519ph)
+		missing[n_missing++] = "Ed25519ph";
+	else if (!openssl.has_ed25519ph_of_digest)
+		missing[n_missing++] = "Ed25519ph with a precomputed digest";
+
+	if (n_missing == 0)
+		doctor_report(doctor, "algorithms", DOCTOR_OK,
+		    "This build uses OpenSSL %s, which supports ML-DSA and Ed25519ph",
+		    openssl.version);
+	else
+		doctor_report(doctor, "algorithms", DOCTOR_OK,
+		    "This build uses OpenSSL %s, which lacks %s%s%s. The tarball and the container "
+		    "image support every algorithm",
+		    openssl.version, missing[0], n_missing > 1 ? " and " : "",
+		    n_missing > 1 ? missing[1] : "");
 }
 
 void doctor_check_server(struct doctor *doctor)

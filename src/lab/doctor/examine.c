@@ -35,6 +35,7 @@ static void run_checks(struct doctor *doctor)
 	doctor_check_sdk3(doctor);
 	doctor_check_credentials(doctor);
 	doctor_check_openssl(doctor);
+	doctor_check_algorithms(doctor);
 	doctor_check_server(doctor);
 	doctor_check_aws(doctor);
 	leniency_set_judge(before);

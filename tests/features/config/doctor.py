@@ -282,6 +282,20 @@ class DoctorTest(LabTest):
         self.assertIn("needs libmicrohttpd", finding["message"])
         self.assertRegex(finding["command"], "install libmicrohttpd")
 
+    def test_the_algorithms_that_are_reported_missing_are_those_that_fail(self):
+        self.start("nonfips_keys")
+        message, = (each["message"] for each in self.findings("ok") if each["check"] == "algorithms")
+        self.assertIn("OpenSSL {}.{}.".format(*lab.openssl_version()), message)
+        missing = message.partition(" lacks ")[2]
+        self.estate.write("digest", "x" * 64)
+        for algorithm, command in (
+                ("ML-DSA", "key generate-asymmetric-pair ml-dsa --mldsa-algorithm ML-DSA-44 --public-label a "
+                 "--private-label b"),
+                ("Ed25519ph", "crypto sign ed25519ph --key-filter attr.label=ed-priv --data-type digest "
+                 "--hash-function sha512 --data-path digest")):
+            answer = self.estate.run("cloudhsm-cli", *command.split(), env=lab.ALICE).answer
+            self.assertTrue(lab.lacks_openssl(answer) if algorithm in missing else answer["error_code"] == 0, answer)
+
     def test_warnings_do_not_change_the_exit_status(self):
         self.start()
         self.type("lock crypto-user bob; configure-cli --log-file \"$CFG/log\"; mkdir aws;"
