@@ -46,12 +46,8 @@ int main(int argc, char **argv)
 
 	if (argc != 4 || atexit(finish) != 0)
 		return 2;
-	if (strcmp(argv[3], "openssl") == 0) {
+	if (strcmp(argv[3], "openssl") == 0)
 		OPENSSL_init_crypto(OPENSSL_INIT_LOAD_CONFIG, NULL);
-		/* Unlike earlier versions, OpenSSL 4 doesn't register this handler itself. */
-		if (OPENSSL_VERSION_MAJOR >= 4 && atexit(OPENSSL_cleanup) != 0)
-			return 2;
-	}
 	module = dlopen(argv[1], RTLD_NOW);
 	symbol = module ? dlsym(module, "C_GetFunctionList") : NULL;
 	if (!symbol)
