@@ -144,6 +144,9 @@ class CollectTest(Case):
         stale = f"admin officer:{PASSWORD}\n"
         self.assertGap(self.collect("new", people=ALICE + BOB + stale), "on the cluster with the role admin", "new")
         self.assertWhole(self.collect("new", people=ALICE + BOB + ADMIN + stale), "new")
+        self.assertWhole(self.collect("new", people=ALICE + BOB + f"crypto-user carol:{PASSWORD}\n"), "new")
+        self.assertGap(self.collect("other", people=ALICE + BOB + f"crypto-user admin:{PASSWORD}\n"),
+                       "on the cluster with the role crypto-user", "other")
 
     def test_keys_of_a_user_with_an_inconsistent_role_are_reported_as_missing(self):
         edit = '/"username": "bob"/{n;s/crypto-user/inconsistent/;}'

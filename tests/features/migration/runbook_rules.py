@@ -213,6 +213,14 @@ class FinalCheckTest(Case):
         self.assertIn("missing some of the source's mutual TLS trust anchors", output.stdout)
         self.verify(output, status=1)
 
+    def test_a_quorum_value_that_is_raised_during_the_run_fails_it(self):
+        self.estate.lab_command("approve", "--register", f"admin:{PASSWORD}", "--register", f"officer:{PASSWORD}")
+        self.make_plan(*CLONE)
+        raise_value = f"{AS_ADMIN} quorum token-sign set-quorum-value --cluster-id {SOURCE} --service quorum --value 2"
+        output = self.migrate(status=1, env={"HOOK_PATTERN": "create-cluster", "BEFORE": raise_value})
+        self.assertIn("The quorum value of the 'quorum' service is lower on the destination", output.stdout)
+        self.verify(output, status=1)
+
     def test_the_final_inventory_must_cover_an_hsm_that_is_still_being_added(self):
         self.make_plan("--to", "kms")
         self.estate.lab_command("set", "lag", "realistic")
