@@ -59,7 +59,7 @@ class Cluster(Connection):
             is_idle = self.is_idle()
             state = next((hsm.state for hsm in self.description.hsms if hsm.id == hsm_id), "")
             if state == "DEGRADED" or not state and next(misses) >= MAX_POLLS_WITHOUT_HSM:
-                raise PermanentFailure(f"The new HSM {hsm_id} in {self.id} has failed or was deleted. Check the "
+                raise PermanentFailure(f"The new HSM {hsm_id} in {self.title} has failed or was deleted. Check the "
                                        "cluster's HSMs, and run the same command again.")
             return is_idle and state == "ACTIVE"
 

@@ -31,7 +31,7 @@ def describe_cluster(cluster: Cluster, report: Report) -> bool:
 def check_is_ready(cluster: Cluster, report: Report) -> None:
     if not cluster.description.is_ready:
         states = ", ".join(cluster.description.operations_in_progress) or f"it is {cluster.description.state}"
-        report.finding(Level.STOP, f"The {cluster.side} cluster {cluster.id} is not ready: {states}. Wait until the "
+        report.finding(Level.STOP, f"The {cluster.side} cluster {cluster.title} is not ready: {states}. Wait until the "
                        "cluster and all of its HSMs are ACTIVE.")
 
 
@@ -40,7 +40,7 @@ def check_type_and_mode(cluster: Cluster, report: Report) -> None:
     mode = actual.mode or planned.mode  # An old AWS CLI doesn't show the mode.
     if (actual.hsm_type, mode) != (planned.hsm_type, planned.mode):
         report.finding(Level.STOP, f"The plan expects the HSM type {planned.hsm_type} in {planned.mode} mode, but "
-                       f"cluster {cluster.id} uses {actual.hsm_type} in {mode} mode. {REPLAN}")
+                       f"cluster {cluster.title} uses {actual.hsm_type} in {mode} mode. {REPLAN}")
 
 
 def check_agreement(cluster: Cluster, client: Client, report: Report,

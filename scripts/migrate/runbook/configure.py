@@ -162,7 +162,7 @@ class ClientSetup:
             self._configure("add-cluster", "--cluster-id", self._destination.id, "--region", self._destination.region,
                             *self._tls_options, *(["--hsm-ca-cert", str(ca_file)] if ca_file else []))
             if not self._options.dry_run:
-                self._report.announce(f"The runbook added cluster {self._destination.id} to the configuration file "
+                self._report.announce(f"The runbook added cluster {self._destination.title} to the configuration file "
                                       f"{self._config}. That file now lists more than one cluster, so cloudhsm-cli "
                                       "commands on this host need --cluster-id.")
         if self._options.dry_run:
@@ -174,13 +174,13 @@ class ClientSetup:
         deadline = time.monotonic() + self._options.approval_timeout
         problem = self.connection_problem()
         if problem:
-            self._report.say(f"cloudhsm-cli can't reach {self._destination.id}. {problem} {self.network_advice()}\n"
+            self._report.say(f"cloudhsm-cli can't reach {self._destination.title}. {problem} {self.network_advice()}\n"
                              f"The runbook will keep trying to connect for up to {self._options.approval_timeout} "
                              "seconds.")
         while problem:
             sleep(2)
             problem = self.connection_problem()
             if problem and time.monotonic() >= deadline:
-                raise Fatal(f"cloudhsm-cli still can't reach {self._destination.id}. {problem} AWS charges for that "
+                raise Fatal(f"cloudhsm-cli still can't reach {self._destination.title}. {problem} AWS charges for that "
                             "cluster's HSMs in the meantime. Allow the connection as described above, and run the same "
                             "command again.")

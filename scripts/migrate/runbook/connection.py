@@ -12,6 +12,7 @@ from .client_config import ConfiguredCluster, read_client_config
 from .errors import Failure
 from .keys import INCONSISTENT
 from .plan import QUORUM_SERVICES, PlannedCluster
+from .text import printable
 from .values import Json
 
 ADMIN, CRYPTO_USER = "admin", "crypto-user"
@@ -60,6 +61,12 @@ class Connection:
     def selector(self) -> tuple[str, ...]:
         """The cloudhsm-cli arguments that select this cluster."""
         return () if self.is_default else ("--cluster-id", self.id)
+
+    @property
+    def title(self) -> str:
+        """The cluster's ID for messages, followed by its name if it has one."""
+        name = dict(self.description.tags).get("Name")
+        return f"{self.id} ({printable(name)})" if name else self.id
 
     def configuration(self) -> ConfiguredCluster | None:
         """Returns the client's configuration for this cluster, if it has one."""

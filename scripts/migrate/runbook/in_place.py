@@ -92,14 +92,14 @@ class Route(BaseRoute):
     def check_source_cluster(self) -> None:
         self._notice_start()
         if self.source_check.is_changing_type:
-            self.report.say(f"AWS is already changing the HSM type of {self.source.id}. The cluster's state is "
+            self.report.say(f"AWS is already changing the HSM type of {self.source.title}. The cluster's state is "
                             f"{self.source.description.state}.")
             self._print_rollback()
             if not self.options.preflight:
                 self._await_change()
         self._was_already_migrated = self.source_check.is_migrated
         if self._was_already_migrated:
-            self.report.say(f"The HSM type of {self.source.id} is already {NEW_TYPE}, so this run only verifies the "
+            self.report.say(f"The HSM type of {self.source.title} is already {NEW_TYPE}, so this run only verifies the "
                             "cluster's users and keys.")
             self._print_rollback()
             check_is_ready(self.source, self.report)
@@ -141,7 +141,7 @@ class Route(BaseRoute):
         """Gives an operator who is watching a real run the chance to act on the preflight's messages."""
         if self.options.mode != "real" or self.options.dry_run or self._was_already_migrated or not is_in_foreground():
             return
-        reply = prompt(f"AWS will replace all HSMs of {self.source.id}. If any user listed above might have a "
+        reply = prompt(f"AWS will replace all HSMs of {self.source.title}. If any user listed above might have a "
                        "different password on some HSMs, stop now and set that user's password again. This step is "
                        "especially important for admin users. Type 'yes' to start: ",
                        self.options.approval_timeout, is_secret=False)
@@ -285,7 +285,7 @@ class Route(BaseRoute):
     def _describe_state(self) -> str:
         cluster = self.source.description
         reason = f" AWS reports: \"{cluster.state_message}\"." if cluster.state_message else ""
-        return f"{self.source.id} is {cluster.state}, with {cluster.hsm_type} HSMs.{reason}"
+        return f"{self.source.title} is {cluster.state}, with {cluster.hsm_type} HSMs.{reason}"
 
     # Rollback
 
@@ -360,7 +360,7 @@ class Route(BaseRoute):
     def aws_activity(self) -> list[str]:
         if not self._is_request_unconfirmed:
             return super().aws_activity()
-        return [f"The request to migrate {self.source.id} was sent, but AWS doesn't show the migration yet. The "
+        return [f"The request to migrate {self.source.title} was sent, but AWS doesn't show the migration yet. The "
                 "cluster's state can take several minutes to change, so AWS might already be replacing the HSMs."]
 
     # Step 3: the verification

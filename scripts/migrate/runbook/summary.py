@@ -32,14 +32,14 @@ def describe_aws_activity(clusters: Sequence[Cluster], unfinished_wait: str) -> 
         except Failure as failure:
             command = ["aws", "cloudhsmv2", "describe-clusters", "--region", cluster.region, "--filters",
                        f"clusterIds={cluster.id}"]
-            sentences.append(f"The runbook can't read the state of cluster {cluster.id}, so an AWS operation might "
+            sentences.append(f"The runbook can't read the state of cluster {cluster.title}, so an AWS operation might "
                              f"still be in progress. {failure} To check, run: {shell_command(command)}")
             continue
         if operations:
-            sentences.append(f"An AWS operation is still in progress on {cluster.id} ({listing(operations)}). The "
+            sentences.append(f"An AWS operation is still in progress on {cluster.title} ({listing(operations)}). The "
                              "operation will continue after the runbook exits.")
         else:
-            sentences.append(f"AWS shows no operation in progress on {cluster.id}. The cluster's state is "
+            sentences.append(f"AWS shows no operation in progress on {cluster.title}. The cluster's state is "
                              f"{cluster.description.state}.")
     if unfinished_wait:
         sentences.append(f"The runbook stopped during this step: {unfinished_wait}. Stopping the runbook doesn't "

@@ -107,8 +107,8 @@ class Route(ClusterRoute):
     def check_existing_cluster(self) -> None:
         super().check_existing_cluster()
         if self.destination.description.certificate != self.source.description.certificate:
-            self.report.finding(Level.STOP, f"Cluster {self.destination.id} is not a clone of the source, because the "
-                                "two clusters have different certificates. Specify another cluster.")
+            self.report.finding(Level.STOP, f"Cluster {self.destination.title} is not a clone of the source, because "
+                                "the two clusters have different certificates. Specify another cluster.")
 
     def check_new_cluster(self) -> None:
         has_extra_hsm = self.source.region == self.destination.region and self.backups.find_extra_hsm()

@@ -88,7 +88,7 @@ class Transport:
 
     def _describe_transport_key(self, role: str) -> list[str]:
         return describe_transport_key(self._transport_keys.get()[self._source],
-                                      f"{self._destination.id} in {self._destination.region}", role)
+                                      f"{self._destination.title} in {self._destination.region}", role)
 
     def witness(self, cluster: Cluster, key: Key, original: Key) -> str:
         """Wraps a secret key of either cluster with the witness key. The result is cached to save approvals."""

@@ -63,7 +63,7 @@ class Wrapper:
             owner, possible_approvers(cluster, key), key.manage_quorum,
             purpose=f"Quorum approval is required to run '{' '.join(words[:2])}' on key {key.reference}. The key "
                     f"belongs to user {key.owner} on the {cluster.side} cluster.",
-            details=[f"Key: {key} of {key.owner}, in {cluster.id}",
+            details=[f"Key: {key} of {key.owner}, in {cluster.title}",
                      f"Command: {shell_command(['cloudhsm-cli', *words, *cluster.selector])}", *details],
             token_options=["--service", "key-management", "--filter", key.filter], only_if=only_if)
         return owner.change(*words, approval_option, token, only_if=only_if)

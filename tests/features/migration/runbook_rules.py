@@ -258,6 +258,14 @@ class ErrorTest(Case):
         self.assertIn("can't reach the source", errors)
         self.assertNotIn("no longer exists", errors)
 
+    def test_messages_show_the_name_of_a_cluster(self):
+        self.estate.lab_command("cloudhsmv2", "tag-resource", "--region", REGION, "--resource-id", SOURCE,
+                                "--tag-list", "Key=Name,Value=blue")
+        self.estate.lab_command("set", "lag", "realistic")
+        self.add_hsm()
+        result = self.migrate("--preflight", status=1)
+        self.assertIn(f"The source cluster {SOURCE} (blue) is not ready", result.stdout + result.stderr)
+
     def test_the_cause_of_a_crash_of_aws_is_quoted(self):
         self.estate.write("shims/aws", """#!/bin/sh
             printf '%s\\n' 'Traceback (most recent call last):' '  from errors import x' 'KeyError: cause' >&2
