@@ -24,11 +24,17 @@ localhsm destroy --yes
 STILL_WORKS = "cloudhsm-cli key list --filter attr.label=data | jq -e '.data.total_key_count == 1'"
 
 
-def main():
+def commands():
+    """Returns the README's code blocks, and a block for each inline command."""
     blocks = run.runnable(README)
     prose = [block for block in markdown.prose_commands(README) if block.number > blocks[0].number]
     for block in prose:
         block.lines = [block.lines[0], STILL_WORKS]
+    return blocks, prose
+
+
+def main():
+    blocks, prose = commands()
     faults = run.markup_faults(README, BLOCKS_NOT_RUN) + ([] if prose else ["no command was found in the prose"])
     earlier = markdown.Block.of(README, "before", "sh", EARLIER_SESSION)
     return run.check("zsh", [earlier, *sorted(blocks + prose, key=lambda block: block.number)], faults)

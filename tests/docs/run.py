@@ -98,6 +98,11 @@ def run(shell, text):
                            stderr=subprocess.STDOUT, check=False)
             output.seek(0)
             printed = output.read().decode().replace(home, HOME_OF_THE_PAGE)
+    return split_output(printed)
+
+
+def split_output(printed):
+    """Splits the output of a script from script() into the results that run() returns."""
     found, begin = {}, 0
     for match in re.finditer(rf"\n{END}(\S+) (\d+)\n", printed):
         found[match[1]] = int(match[2]), printed[begin:match.start()].removesuffix("\n")

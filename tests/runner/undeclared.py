@@ -15,7 +15,7 @@ import packages
 SKIPPED = 77
 # These files are exempt because they run in a separate Debian system, set up the tests' PATH, or test this check.
 EXEMPT = {"scripts/test", "tests/lib/debian-root.sh", "tests/packaging/inside.sh", "tests/runner/runner_test.py",
-          "tests/packaging/package", "tests/packaging/tarball"}
+          "tests/packaging/package", "tests/packaging/tarball", "tests/portability/image"}
 SYSTEM_DIRECTORY = r"(?:/usr(?:/local)?)?/s?bin"
 ABSOLUTE_PATH = re.compile(rf"(?:^|[\s=:(\[!`])[\"']?((?:{SYSTEM_DIRECTORY}|/usr/share/java)/[\w.+-]*\w)")
 # Matches a PATH that includes a system directory. Appending one after $PATH is harmless, because the stubs for
