@@ -85,6 +85,21 @@ static bool can_share(const struct setup *setup, const struct user_link *link)
 	       links_lead_to_copy(setup, link->target);
 }
 
+void fallback_announce(const struct setup *setup)
+{
+	const struct isolation *isolation = setup->isolation;
+	struct drill_names targets = {.count = 0};
+
+	for (size_t i = 0; i < isolation->n_links; i++) {
+		if (can_share(setup, &isolation->links[i]))
+			drill_names_add(setup->pool, &targets, isolation->links[i].target);
+	}
+	isolation_warn_about(setup,
+	    "The command runs with copies of these link targets: ", &targets,
+	    ". If it fails without overwriting or deleting anything there, the drill might try "
+	    "again with the originals");
+}
+
 static void share_hard_coded(const struct setup *setup)
 {
 	struct isolation *isolation = setup->isolation;

@@ -340,7 +340,10 @@ int isolation_begin(struct setup *setup, struct error *err)
 	rc = pool_check(setup->pool, err);
 	if (rc == 0)
 		rc = arrange(setup, err);
-	return rc == 0 ? input_open(&isolation->input, err) : rc;
+	if (rc != 0)
+		return rc;
+	fallback_announce(setup);
+	return input_open(&isolation->input, err);
 }
 
 /*

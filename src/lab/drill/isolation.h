@@ -280,6 +280,8 @@ MUST_CHECK int links_finish(const struct setup *setup, struct error *err);
 
 /* fallback.c */
 
+/* Before the first run, names the link targets that fallback_advance() might choose. */
+void fallback_announce(const struct setup *setup);
 /*
  * After the first baseline run has failed, chooses the link targets that the next
  * attempt shouldn't copy. Returns false if there is nothing left to try.

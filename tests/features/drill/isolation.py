@@ -638,6 +638,12 @@ class CorrectScriptTest(OutsideCase):
                              machine in NO_MOUNTS)
             self.assertEqual(files_of(self.outside), {str(self.secret): b"old\n"})
 
+    def test_target_that_might_be_shared_is_named_before_the_first_run(self):
+        self.link(self.secret.parent)
+        for machine in NO_MOUNTS:
+            result = self.start(machine, "echo started; false", "drill")
+            self.assertIn(f"copies of these link targets: {self.secret.parent}.", result.stderr.partition("started")[0])
+
     def test_target_that_cannot_have_an_overlay_is_shared_too(self):
         self.link(self.secret.parent)
         os.mkfifo(self.secret.with_name("pipe"))
