@@ -34,6 +34,8 @@ jobs:
           mkdir build/unpacked
           tar -C build/unpacked --strip-components 1 -xf build/release/localhsm-*.tar.gz
           smoke_test build/unpacked/bin/localhsm
+          build/unpacked/bin/localhsm run --mode NON_FIPS --crypto-user 'alice:Passw0rd!' -- \
+            cloudhsm-cli key generate-asymmetric-pair ml-dsa --mldsa-algorithm ML-DSA-65 --public-label a --private-label b
           apt-get -qq update
           DEBIAN_FRONTEND=noninteractive apt-get -qq install --yes ./build/release/localhsm_*.deb
           smoke_test localhsm

@@ -158,7 +158,8 @@ class ReleaseTest(ScriptTest):
         self.assertEqual((self.release / JAR).read_text(encoding="utf-8"), "provider\n")
 
         self.run_step(JOBS["build"]["steps"], "Test the tarball and the package")
-        self.assertEqual([call.split()[0] for call in self.calls()], ["localhsm", "apt-get", "apt-get", "localhsm"])
+        self.assertEqual([call.split()[0] for call in self.calls()],
+                         ["localhsm", "localhsm", "apt-get", "apt-get", "localhsm"])
 
         self.assertEqual(self.publish().count(": OK\n"), 3)
         call, = self.calls()
