@@ -19,7 +19,7 @@ def main(page, *launcher):
     fenced, inline = readme.commands() if page == readme.README else (run.runnable(page), [])
     blocks = sorted(fenced + inline, key=lambda block: block.number)
     for name in re.findall(r"`man ([\w-]+)`", markdown.read(page)):
-        blocks.append(markdown.Block.of(page, f"man {name}", "console", f"$ man {name} | grep -x NAME\nNAME"))
+        blocks.append(markdown.Block.of(page, f"man {name}", "sh", f"man {name} | grep -x NAME"))
     done = subprocess.run([*launcher, "bash", "-c", run.script(blocks)], stdin=subprocess.DEVNULL,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, encoding="utf-8", check=False)
     faults = list(run.faults_of(blocks, *run.split_output(done.stdout)))
