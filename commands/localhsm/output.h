@@ -76,8 +76,7 @@ enum output_format output_format(const struct args *args);
  * codes, which screen_wrap() interprets.
  */
 struct output output_begin(const struct args *args, struct reply *reply);
-/* Makes a document show the names of an estate's clusters next to their IDs. 'estate' may be NULL.
- */
+/* Makes the output show each cluster's name next to its ID. 'estate' may be NULL. */
 void output_name_clusters(struct output *output, struct estate *estate);
 void output_end(struct output *output, struct reply *reply);
 

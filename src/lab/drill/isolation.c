@@ -285,7 +285,10 @@ static void list_disconnected(struct pool *pool, struct isolation *isolation)
 	}
 }
 
-/* Discards the current arrangement, and builds the template and the protection from scratch. */
+/*
+ * Creates the template of the user's files, chooses an overlay or a mirror for each private
+ * directory, and prepares the write protection. This replaces the results of any earlier call.
+ */
 static int arrange(const struct setup *setup, struct error *err)
 {
 	struct isolation *isolation = setup->isolation;
@@ -298,7 +301,10 @@ static int arrange(const struct setup *setup, struct error *err)
 	rc = copy_working_directory(setup, err);
 	if (rc == 0)
 		rc = add_directories(setup, err);
-	/* The mirrors' originals must be mounted read-only, which hasn't been tried yet. */
+	/*
+	 * add_directories() has tested only the overlays. A mirror also needs a read-only mount of
+	 * its original, so test all mounts together, and do without them if that fails.
+	 */
 	if (rc == 0 && isolation->has_mounts && has_mirror(isolation) && !can_mount(setup)) {
 		isolation->has_mounts = false;
 		rc = add_directories(setup, err);

@@ -324,7 +324,10 @@ const char *trial_file(
  * copied for each trial. The result is stored in 'buffer'.
  */
 const char *template_file(const struct setup *setup, const char *path, char buffer[PATH_MAX]);
-/* Returns a copy from the user's files to the template, with nothing pending and no allowance. */
+/*
+ * Prepares to copy the user's files to the template. The caller must then add paths to 'pending',
+ * and set the size limits, which start at zero.
+ */
 struct copy copy_to_template(const struct setup *setup, enum copy_kind kind);
 /*
  * Copies the pending paths and the files below them. A path stays pending if it is unreadable or a

@@ -156,7 +156,7 @@ class MutationTest(signing.SharedLab):
             self.assertEqual(text.count(edit.old), 1, edit.old)
             text = text.replace(edit.old, edit.new)
         if "import boto3" in text:
-            # The script runs in the drill's sandbox, where the runner can't see that it imports an unavailable module.
+            # Skip the test now if boto3 is missing. The test runner can't detect a failed import inside a drill.
             unavailable.need_package("python3-boto3")
         estate.write(script, text)
         return estate, {**LOGINS.get(script, ALICE), "CLUSTER": estate.clusters["source"],
