@@ -4,7 +4,7 @@
 # scripts/test sources this file and shares its variables and functions with it. When a part passes, its results are
 # saved in $builds/release. They stay valid until a file in the source tree changes.
 
-release_parts='sanitize-all tsan-all analyze seeds own-crypto fuzz portability'
+release_parts='sanitize-all tsan-all analyze seeds own-crypto coverage fuzz portability'
 release_records=$builds/release
 
 # These tests use $LOCALHSM_TEST_SEED to choose random operations.
@@ -49,6 +49,26 @@ run_seeds() (
 run_own_crypto() {
 	build own-crypto gcc "${LOCALHSM_OPTIMIZATION:-0}" -Dshare-crypto=false && check_default own-crypto
 }
+
+# Measures the coverage of the default tests and of the suite 'postgres'. Some tests run programs as other users, so the
+# files of counters are created in advance, and are world-writable.
+run_coverage() (
+	timeout_multiplier=15
+	build coverage gcc 0 -Db_coverage=true || return
+	find "$builds/coverage" -name '*.gcno' | while read -r notes; do
+		install -m 0666 /dev/null "${notes%.gcno}.gcda"
+	done
+	check coverage --no-suite thorough --no-suite static --no-suite browser || true
+	title "Writing $builds/coverage/lines.txt"
+	report_coverage "$builds/coverage" || record_failure 'the coverage report'
+)
+
+# report_coverage DIRECTORY: lists the lines that didn't run in DIRECTORY/lines.txt, and prints a table by directory.
+report_coverage() (
+	cd "$root" || return
+	gcovr -j "$jobs" --filter '(src|cli|commands|libraries)/' --txt "$1/lines.txt" --json-summary "$1/summary.json" "$1" &&
+		jq --raw-output --from-file tests/runner/coverage-table.jq "$1/summary.json"
+)
 
 # The time limit is in wall-clock time, so each fuzzer needs a processor of its own.
 run_fuzz() (

@@ -229,7 +229,7 @@ class ReleaseTest(unittest.TestCase):
         : >"$results"
         run_release
     """
-    PARTS = ["sanitize-all", "tsan-all", "analyze", "seeds", "own-crypto", "fuzz", "portability"]
+    PARTS = ["sanitize-all", "tsan-all", "analyze", "seeds", "own-crypto", "coverage", "fuzz", "portability"]
 
     def setUp(self):
         self.root = pathlib.Path(tempfile.mkdtemp())
