@@ -8,6 +8,7 @@ usage: exports.py LIBRARY APPLICATION
 """
 
 import os
+import re
 import subprocess
 import sys
 import tempfile
@@ -20,8 +21,9 @@ class Exports(unittest.TestCase):
     def test_only_the_marked_function_is_exported(self):
         listing = subprocess.run(["nm", "--dynamic", "--defined-only", "--format=just-symbols", LIBRARY],
                                  check=True, capture_output=True, encoding="utf-8").stdout
-        # In a build for fuzzing, the linker also exports the bounds of the coverage counters.
-        self.assertEqual([name for name in listing.split() if "__sancov_" not in name], ["layers_open"])
+        # In a build for fuzzing or for coverage, the linker also exports symbols of the compiler's instrumentation.
+        instrumentation = re.compile("__sancov_|^__gcov_|^mangle_path$")
+        self.assertEqual([name for name in listing.split() if not instrumentation.search(name)], ["layers_open"])
 
     def test_threads_open_an_estate(self):
         with tempfile.TemporaryDirectory() as home:

@@ -90,13 +90,15 @@ class OutputTest(LabTest):
         self.assertIn("unrecognized subcommand 'a'", result.stderr)
 
     def test_a_limit_on_the_size_of_files(self):
+        # In a coverage build, the limit would also damage the files of counters, and cause error messages.
+        no_counters = "export GCOV_PREFIX=/dev/null GCOV_ERROR_FILE=/dev/null"
         for blocks in (0, 1, 40):
             with self.subTest(blocks=blocks):
-                result = self.shell(f"ulimit -f {blocks}; cloudhsm-cli key generate-symmetric aes "
+                result = self.shell(f"{no_counters}; ulimit -f {blocks}; cloudhsm-cli key generate-symmetric aes "
                                     "--label more --key-length-bytes 32 >&2; echo $?")
                 self.assertIn(result.stdout, ("0\n", "1\n"), str(result))
         with self.subTest(command="set"):
-            result = self.shell("ulimit -f 0; exec localhsm set password-cost fast")
+            result = self.shell(f"{no_counters}; ulimit -f 0; exec localhsm set password-cost fast")
             self.assertStartError(result)
 
     def test_what_is_ours_and_a_pipe_instead(self):
