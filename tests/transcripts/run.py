@@ -22,6 +22,8 @@ import transcript
 from transcript import Bindings, Block, Case, divided, is_for_cli, words_of
 
 MODES = {"--first-modes": slice(1), "--second-modes": slice(1, None)}
+# The drill prints this warning only on systems that restrict namespaces, so transcripts omit it.
+NETWORK_WARNING = re.compile(r"(?m)^Warning: The command can reach the network, because .*\n")
 
 
 def lines_of(text):
@@ -172,7 +174,7 @@ class TranscriptTest(lab.LabTest):
         stdout = runner.estate.schema.as_if_local(result.stdout) if runner.estate.schema else result.stdout
         self.compare(runner.bindings, block.stdout, lines_of(by_label(stdout)),
                      f"stdout of {block.command}\n{result.stderr}")
-        stderr = [line.rstrip() for line in lines_of(result.stderr)]
+        stderr = [line.rstrip() for line in lines_of(NETWORK_WARNING.sub("", result.stderr))]
         self.compare(runner.bindings, block.stderr, stderr, f"stderr of {block.command}")
         self.assertEqual(block.status, str(result.status), f"status of {block.command}")
 
@@ -292,7 +294,7 @@ class Namer:
 
 def block_of(command, result):
     block = Block(command)
-    block.stdout, block.stderr = lines_of(by_label(result.stdout)), lines_of(result.stderr)
+    block.stdout, block.stderr = lines_of(by_label(result.stdout)), lines_of(NETWORK_WARNING.sub("", result.stderr))
     block.status = str(result.status)
     return block
 
