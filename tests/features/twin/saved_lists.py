@@ -276,6 +276,20 @@ class Lists(LabTest):
                              lists.without_certificates(clusters["Clusters"][0]))
             self.assertEqual(backups[cluster_id], len(saved["Backups"]))
 
+    def test_escape_sequences_in_yaml_are_decoded(self):
+        estate, _ = self.twin({"clusters.yaml": rf"""Clusters:
+- ClusterId: {lists.CLUSTER}
+  HsmType: hsm1.medium
+  State: ACTIVE
+  TagList:
+  - Key: "Z\xFCrich\_\u6F22\U00020BB7"
+    Value: "first\
+      \ second\/third\L"
+"""})
+        cluster, = estate.lab_command("cloudhsmv2", "describe-clusters").answer["Clusters"]
+        self.assertEqual(cluster["TagList"],
+                         [{"Key": "Zürich\xa0\u6f22\U00020bb7", "Value": "first second/third\u2028"}])
+
     def test_mode_and_pages_of_aws_cli(self):
         clusters = [{**description(way, number), "HsmType": "hsm2m.medium"} for number, way in enumerate("bc")]
         _, result = self.twin({"clusters": {"Clusters": clusters, "NextToken": "more"}, "stray/keys": self.alice,
@@ -313,6 +327,23 @@ class Lists(LabTest):
     def test_masked_label(self):
         _, result = self.twin({"log": self.text.replace('"lent"', '"***"')})
         self.assertIn("might have altered the label", result.stdout)
+
+    def test_keys_that_an_hsm_rejects_are_skipped_and_reported(self):
+        users = [lists.user("admin", "admin"), lists.user("alice", "crypto-user")]
+        rsa = {"key-type": "rsa", "class": "public-key", "sensitive": False, "decrypt": False, "modulus": "0x01"}
+        rejected = {"an AES key has 16, 24 or 32 bytes": {"key-length-bytes": 5},
+                    "a 3DES key has 24 bytes": {"key-type": "des3", "key-length-bytes": 5},
+                    "2048": {**rsa, "modulus-size-bits": 512, "public-exponent": "0x010001"},
+                    "exponent": {**rsa, "modulus-size-bits": 2048, "public-exponent": "0x03"}}
+        keys = [lists.key(f"0x{number:016x}", f"key{number}", **attributes)
+                for number, attributes in enumerate([{}, *rejected.values(), {}], 6)]
+        estate, result = self.twin(lists.collected(lists.CLUSTER, users, keys))
+        self.assertEqual([key["attributes"]["label"] for key in keys_of(estate)], ["key6", "key11"])
+        self.assertEqual((result.data["complete"], result.data["clusters"][0]["keys"]), (False, 2))
+        gaps = {each["what"]: each["reason"] for each in result.data["differences"] if each["gap"]}
+        self.assertEqual(list(gaps), [f"key {key['key-reference']}" for key in keys[1:-1]])
+        for cause, reason in zip(rejected, gaps.values()):
+            self.assertIn(cause, reason)
 
     def test_des3_keys_have_parity(self):
         estate, _ = self.twin({"clusters": lists.clusters(), "keys": [

@@ -12,6 +12,7 @@
 #include "localhsm/network.h"
 #include "partition/key/trace.h"
 #include "partition/partition.h"
+#include "partition/rules/policy.h"
 #include "store/rows/audit.h"
 
 #include <assert.h>
@@ -209,6 +210,19 @@ static void skip_key(struct cluster_builder *builder, struct listed_key *key, co
 	    builder->rejections->context, builder->listed, name, reason);
 }
 
+/*
+ * Checks a key's size before its dummy material is used. With an invalid size, generating the key
+ * or computing its check value fails with an error that doesn't name the cause.
+ */
+static int check_size(enum hsm_type type, const struct key_view *view, struct error *err)
+{
+	const struct key_spec spec = key_view_spec(view);
+
+	if (spec.type == KEY_AES || spec.type == KEY_DES3)
+		return policy_check_length(type, spec.type, spec.size, err);
+	return spec.type == KEY_RSA ? policy_check_rsa(type, spec.size, err) : 0;
+}
+
 /* Stores one dummy key. If the HSM rejects the key, the key is skipped and reported. */
 static int fill_key(struct cluster_builder *builder, struct listed_key *from, struct error *err)
 {
@@ -217,6 +231,8 @@ static int fill_key(struct cluster_builder *builder, struct listed_key *from, st
 	struct key_object key;
 	int rc;
 
+	if (check_size(builder->partition.row.type, &from->view, &reason) != 0)
+		failure = reason_of(&reason);
 	if (failure) {
 		skip_key(builder, from, failure);
 		return 0;
