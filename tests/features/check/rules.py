@@ -1242,6 +1242,19 @@ class Scenarios(Case):
             for report in (check(self.estate), check(self.estate, "--lists", "lists")))
         self.assertEqual((listed, len(own)), (own, 5))
 
+    def test_client_sdk_3_inventory_shows_a_user_with_different_roles(self):
+        self.on("sdk3").run("configure", "-m", check=True)
+        config = os.path.join(os.path.dirname(self.estate.config_path()), "cloudhsm_mgmt_util.cfg")
+        self.estate.run("cloudhsm_mgmt_util", config, check=True, stdin=f"loginHSM CO admin {PASSWORD}\n" + "".join(
+            f"server {number}\ncreateUser {role} carol {PASSWORD}\ny\nexit\n"
+            for number, role in enumerate(("CO", "CU"))) + "quit\n")
+        report = self.saved({"log": self.estate.run("cloudhsm_mgmt_util", config, stdin="listUsers\nquit\n").stdout})
+        for rule, text in (("inconsistent-user", "User carol has different roles on different HSMs."),
+                           ("one-admin", "Delete the account of user carol that has the wrong role")):
+            own = self.finds(rule, "warning", says=text)
+            self.assertEqual([(each["subject"], each["message"]) for each in self.of(rule, report=report)],
+                             [(own["subject"], own["message"])])
+
     def test_repair_for_client_sdk_3_inventory_requires_client_sdk_5(self):
         self.on("sdk3")
         lock(self.estate, "bob")

@@ -298,8 +298,10 @@ static void write_repair(struct checker *checker, const struct inventory_user *u
 				"admin's new password. Delete that HSM before you add another one. "
 				"Otherwise, the new HSM might be cloned from the out-of-date HSM.");
 	else if (user->role == ROLE_INCONSISTENT)
-		advise(checker, "Delete the account that has the wrong role, and then create the "
-				"user again with the correct role.");
+		advise(checker,
+		    "Delete the account of user %s that has the wrong role, and then create the "
+		    "user again with the correct role.",
+		    user->name);
 	else if (user->is_disputed && !cluster->is_from_lists)
 		advise(checker, ASK_THE_HSMS);
 	else if (user == checker->repairs.helped)
