@@ -11,6 +11,7 @@ import subprocess
 import sys
 import unittest
 
+import advice
 import tables
 from lab import PASSWORD, LabTest
 
@@ -162,6 +163,21 @@ class ManTest(unittest.TestCase):
                 for metavar in command.positionals():
                     self.assertRegex(section(text, "SYNOPSIS"), rf"\b{metavar}\b")
                     self.assertRegex(section(text, "OPTIONS"), rf"(?m)^ +{metavar}\b")
+
+    def test_check_page_lists_every_rule_once_under_its_area(self):
+        text = section(self.text_of("localhsm-check"), "RULES")
+        rules = re.findall(r'(?m)^RULE\(\w+, \w+, "([a-z-]+)"', advice.read("include/lab/check-rules.def"))
+        self.assertEqual(re.findall(r"(?m)^ +([a-z-]+) \((?:critical|warning|advice)\)", text), rules)
+        areas = re.findall(r"(?m)^ +([A-Z][\w -]*):$", text)
+        self.assertGreater(len(areas), 1)
+        self.assertEqual(len(areas), len(set(areas)))
+
+    def test_drill_page_explains_results_and_names_only_real_options(self):
+        text = self.text_of("localhsm-drill")
+        details = " ".join(section(text, "DETAILS").split())
+        self.assertEqual(re.findall(r"The result '(\w+)' means", details),
+                         ["same", "recovered", "stuck", "silent", "lost"])
+        self.assertLessEqual(set(re.findall(r" --([a-z-]+)", details)), options_in(section(text, "OPTIONS")))
 
     def test_every_page_is_of_a_program_or_command(self):
         known = {command.page for command in self.commands} | set(tables.programs())

@@ -238,6 +238,21 @@ class DirectoryTest(IsolationCase):
             self.assertIn(self.user + "/new", limit["reason"])
         self.assertEqual(os.listdir(self.user), [".local"])
 
+    @unittest.skipIf(LANDLOCK_VERSION < 3, "it needs Landlock")
+    def test_landlock_blocks_a_new_file_next_to_a_protected_directory_and_the_drill_explains_why(self):
+        path = self.lab.dir + "/new"
+        for machine in one_of(WITHOUT_MOUNTS):
+            result = self.start(machine, f"touch {path}; carol", "drill")
+            self.assertIn(f"blocked a write to {path}. The drill write-protects the directory {self.lab.dir}/",
+                          result.data)
+            self.assertFalse(os.path.exists(path))
+
+    @unittest.skipIf(LANDLOCK_VERSION < 3, "it needs Landlock")
+    def test_sudo_that_fails_under_landlock_is_explained(self):
+        sudo = """sudo() { echo 'sudo: The "no new privileges" flag is set' >&2; return 1; }"""
+        for machine in one_of(WITHOUT_MOUNTS):
+            self.assertIn("The command can't use sudo.", self.start(machine, f"{sudo}; sudo true; carol", "drill").data)
+
     def test_script_can_create_files_in_a_world_writable_parent_directory(self):
         self.addCleanup(os.chmod, self.lab.dir, os.stat(self.lab.dir).st_mode)
         os.chmod(self.lab.dir, 0o1777)
@@ -800,6 +815,18 @@ class ClientTest(IsolationCase):
                 configure-cli --log-level debug; carol; ls cli.log*
                 env {THROUGH_LIBRARY}; ls "$LOCALHSM_CLIENT"/run/cloudhsm-pkcs11.log*""")
             self.assertEqual((linked.read_bytes(), os.listdir(self.estate.work)), (before, ["script.sh"]))
+
+    def test_without_mounts_paths_in_a_luna_configuration_are_redirected_to_the_copy(self):
+        library = "LibUNIX64 = /usr/lunasa/lib/libCryptoki2_64.so;"
+        certificate = pathlib.Path(self.user, "CA file.pem")
+        certificate.write_text("old\n")
+        pathlib.Path(self.estate.client, "etc/Chrystoki.conf").write_text(f"{library}\nServerCAFile = {certificate};\n")
+        for machine in one_of(WITHOUT_MOUNTS):
+            self.passes(machine, f"""config=$LOCALHSM_CLIENT/etc/Chrystoki.conf
+                grep -Fx '{library}' "$config"
+                echo new >"$(sed -n 's/^ServerCAFile = \\(.*\\);$/\\1/p' "$config")"
+                grep -x new ~/'{certificate.name}'; carol""")
+            self.assertEqual(certificate.read_text(), "old\n")
 
     def test_password_hash_cache_does_not_accept_a_wrong_password(self):
         self.passes(["env"], """alice key list; alice key list; ls -d "$LOCALHSM_TRIAL"/../hash-*

@@ -161,12 +161,14 @@ class KnownFaultsTest(DrillCase):
         wrap = "alice key wrap aes-no-pad --payload-filter attr.label={} --wrapping-filter attr.label=kek"
         delete = "alice key delete --filter attr.label={}"
         retire = wrap.format("data") + " >{} && " + delete.format("data")
-        for script, name, verdict in (
-                (retire.format("saved"), "key-delete:1:killed", "lost"),
-                (retire.format("new && mv new saved"), "key-delete:1:killed", "stuck"),
+        for script, name, verdict, cause in (
+                (retire.format("saved"), "key-delete:1:killed", "lost", "found only 0 exported keys in those files"),
+                (retire.format("new && mv new saved"), "key-delete:1:killed", "stuck", ""),
                 (f"aes root; {wrap.format('root')} --path saved; {delete.format('root')}", "key-wrap:1:throttled",
-                 "lost")):
-            self.assertEqual(self.trial(script, name, status=int(verdict == "lost"))["verdict"], verdict, script)
+                 "lost", "exported only 0 keys in this run, compared with 1")):
+            trial = self.trial(script, name, status=int(verdict == "lost"))
+            self.assertEqual(trial["verdict"], verdict, script)
+            self.assertIn(cause, " ".join(found["detail"] for found in trial["differences"]))
 
     def test_report_notes_that_reruns_were_not_tested_with_lag(self):
         script = (f"localhsm cloudhsmv2 create-hsm --cluster-id {self.estate.clusters['source']} "
@@ -185,6 +187,8 @@ class KnownFaultsTest(DrillCase):
         script = """aes "signer-$(date +%F-%T)" && aes "$(openssl rand -hex 4).wrap" && aes fixed-1"""
         data = self.run_drill(script, "--only", "key-generate:1:throttled").data
         self.assertEqual((data["passed"], data["varying-names"]), (True, ["<varies>.wrap", "signer-<varies>"]))
+        text = self.run_drill(script, "--only", "key-generate:1:throttled", "--output", "text").stdout
+        self.assertRegex(" ".join(text.split()), r"names are affected: \W?<varies>\.wrap\W?, \W?signer-<varies>\W?\. ")
         trial = self.trial(script, "key-generate:1:lost-answer", status=1)
         self.assertEqual([(found["kind"], found["subject"].split('"')[1]) for found in trial["differences"]],
                          [("doubled", "signer-<varies>")])

@@ -151,6 +151,14 @@ class ParityTest(LabTest):
         result = self.estate.run("env", "PATH=bin", self.lab.program("localhsm"), "parity", "recording.jsonl")
         self.assertRefused(result, "The probe script requires jq, which isn't on your PATH. Install it and try again")
 
+    def test_failed_probe_is_reported_with_its_status_and_last_message(self):
+        os.mkdir(self.estate.path("bin"))
+        os.chmod(self.estate.write("bin/jq", "#!/bin/sh\necho starting >&2; echo 'jq: broken' >&2; exit 7\n"), 0o755)
+        result = parity(self.estate, self.text,
+                        env={"PATH": f"{self.estate.path('bin')}:{self.estate.environment()['PATH']}"})
+        self.assertRefused(result, "Can't rerun the recorded commands on a temporary localhsm cluster. The probe "
+                                   "script exited with status 7. Its last message was: jq: broken")
+
     def test_recorded_text_is_escaped_and_truncated(self):
         odd = "\x1b[2J\x9b\u202e`|\n# $(touch ran)"
         recording = self.recording

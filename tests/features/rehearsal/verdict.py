@@ -448,6 +448,32 @@ class Output(Rehearsal):
         self.assertLess(first.count("<code>"), 60)
         self.assertEqual(len(re.findall("<code>&lt;b&gt;", details)), 300)
 
+    def test_flows_of_many_clusters_are_summed_on_the_first_page(self):
+        self.use("empty_strangers")
+        sources = [self.source]
+        self.estate.lab_command("set", "quota-hsms", "--number", "12")
+        for name in "second", "third":
+            self.estate.up(name)
+            sources.append(self.estate.clusters[name])
+            self.estate.ask("user", "create", "--username", "alice", "--role", "crypto-user", "--password", PASSWORD,
+                            "--cluster-id", sources[-1], as_user=ADMIN)
+        for number, source in enumerate(sources):
+            self.generate(f"moved{number}", f"left{number}", cluster=source)
+        self.generate("dropped")
+        self.begin()
+        self.delete(self.source, "dropped")
+        for number, source in enumerate(sources):
+            self.source = source
+            self.make_transport()
+            self.wrap(f"moved{number}")
+            self.remove_transport()
+        summary, details = re.sub(" +", " ", self.page()).split("\nWhere the keys went\n")
+        self.assertIn("\n 3 clusters 3 migrated see the details\n 3 clusters 3 not migrated no destination\n"
+                      " 3 clusters 1 deleted no remaining copy\n\n", summary)
+        for source in sources:
+            self.assertIn(f"\n {source} 1 wrapped and unwrapped {self.destination}\n"
+                          f" {source} 1 not migrated no destination\n", details)
+
     def test_usernames_are_escaped_in_markdown(self):
         self.use("hsm2m")
         self.begin()

@@ -275,6 +275,13 @@ class StatusTest(LabTest):
             self.estate.lab_command("cloudhsmv2", "delete-hsm", "--cluster-id", self.cluster, "--hsm-id", hsm)
         self.assertNotIn("0 users", self.screen() + self.page())
 
+    def test_state_message_is_shown_for_a_cluster_that_is_not_active(self):
+        for hsm in self.hsms:
+            self.estate.lab_command("cloudhsmv2", "delete-hsm", "--cluster-id", self.cluster, "--hsm-id", hsm)
+        self.estate.lab_command("set", "lag", "realistic")
+        self.estate.lab_command("cloudhsmv2", "delete-cluster", "--cluster-id", self.cluster)
+        self.assertIn("\n  The cluster is being deleted.\n", self.screen())
+
     def test_repair_commands_with_several_configured_clusters(self):
         with self.missed_by(self.hsms[0]):
             self.create_user("carol")

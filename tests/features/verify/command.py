@@ -703,6 +703,15 @@ class VerifyTest(LabTest):
         self.destination.data["keys"]["admin_list_is_whole"] = False
         self.assertFinding(1, "lists", "user carol")
 
+    def test_keys_without_an_owner_are_tolerated_only_if_every_unlisted_user_is_excluded(self):
+        self.migrate("waived")
+        self.source.users.append(lists.user("kmsuser", "crypto-user"))
+        self.source.keys[OLD["shared"]] = brief(self.source.keys[OLD["shared"]])
+        self.source.data["keys"] = {"listed_by": ["admin", "alice"]}
+        self.assertIn("missing the key lists of some users", " ".join(self.verify(0)["not-checked"]))
+        self.source.users.append(lists.user("carol", "crypto-user"))
+        self.assertFinding(1, "lists", f"key {reference(OLD['shared'])}: the inventory has only part")
+
     def test_data_missing_from_the_inventory_is_reported_as_unchecked(self):
         self.migrate("new-clone")
         del self.copy_of("orders")["attributes"]["wrap-with-trusted"]
