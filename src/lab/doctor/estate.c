@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define LOCAL_WAIT_MS 5000
@@ -19,18 +20,57 @@
  */
 #define SHARED_WAIT_MS 1500
 
+/* The copy isn't shared, so remove group permissions. Otherwise, localhsm rejects estate.key. */
 static void repair_by_copy(struct doctor *doctor)
 {
 	doctor_append(doctor, "copy=$(mktemp -d \"$HOME/estate.XXXXXX\")");
 	doctor_step(doctor, "cp", "-R", "-T", doctor->host->home.estate);
 	doctor_append(
-	    doctor, " \"$copy\" && chmod -R u+w \"$copy\" && export LOCALHSM_HOME=\"$copy\"");
+	    doctor, " \"$copy\" && chmod -R u+w,go= \"$copy\" && export LOCALHSM_HOME=\"$copy\"");
 }
 
-static void repair_by_group(struct doctor *doctor)
+static void repair_by_membership(struct doctor *doctor, gid_t group)
 {
-	doctor_localhsm_with_variable(doctor, "sudo", "LOCALHSM_HOME", doctor->host->home.estate);
-	doctor_append(doctor, " set access --group \"$(id -gn)\"");
+	if (doctor->n_findings > 0) {
+		struct doctor_finding *finding = &doctor->findings[doctor->n_findings - 1];
+
+		finding->message = pool_format(&doctor->pool,
+		    "%s. Join its group with the suggested command, and then log in again",
+		    finding->message);
+	}
+	bytes_append_format(
+	    doctor_command(doctor), "sudo usermod -a -G %u \"$(id -un)\"", (unsigned)group);
+}
+
+/*
+ * Gives the user access through a group. If the estate already has a group, the repair keeps it,
+ * because the group's members would otherwise lose access.
+ */
+static void repair_by_group(struct doctor *doctor, const char *denied_path)
+{
+	const struct home *home = &doctor->host->home;
+	struct bytes *command = doctor_command(doctor);
+	struct obstacle obstacle = {.number = 0};
+	struct stat status;
+	const bool has_group =
+	    stat(home->estate, &status) == 0 && directory_is_shared(home->estate);
+	const char *programs = doctor->host->programs;
+
+	if (has_group && strcmp(denied_path, home->estate) == 0) {
+		repair_by_membership(doctor, status.st_gid);
+		return;
+	}
+	/* sudo resets the environment, including PATH, so the command must spell out each path. */
+	doctor_append(doctor, "sudo LOCALHSM_HOME=");
+	quoted_append_word(command, home->estate);
+	if (doctor_find_obstacle(home->client, R_OK | X_OK, &obstacle)) {
+		doctor_append(doctor, " LOCALHSM_CLIENT=");
+		quoted_append_word(command, home->client);
+	}
+	doctor_words(doctor,
+	    programs[0] != '\0' ? pool_format(&doctor->pool, "%s/localhsm", programs) : "localhsm");
+	bytes_append_format(
+	    command, " set access --group %u", (unsigned)(has_group ? status.st_gid : getegid()));
 }
 
 /*
@@ -58,7 +98,7 @@ static bool check_permissions(struct doctor *doctor, bool is_shared)
 		if (obstacle.number == EROFS && file_exists(home))
 			repair_by_copy(doctor);
 		else if (obstacle.number == EACCES && file_exists(home))
-			repair_by_group(doctor);
+			repair_by_group(doctor, obstacle.path);
 		else
 			doctor_append(doctor, "export LOCALHSM_HOME=\"$PWD/estate\"");
 		return false;

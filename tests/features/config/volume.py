@@ -8,6 +8,7 @@ import json
 import os
 import pathlib
 import re
+import shlex
 import shutil
 import subprocess
 import sys
@@ -26,6 +27,8 @@ ENTER = 'mount --bind -o "$3" "$1" "$2" && mount -t tmpfs none "${1%/*}" && shif
 # Options for nsenter. Without --root, entering a mount namespace would escape from a chroot.
 JOIN = ["--mount", "--pid", "--root", "--wd"]
 USE = "cloudhsm-cli user list"
+CHANGE = (f"CLOUDHSM_ROLE=admin CLOUDHSM_PIN=admin:{PASSWORD} "
+          f"cloudhsm-cli user change-password --username admin --role admin --password {PASSWORD}")
 
 
 def service(name):
@@ -78,6 +81,48 @@ class VolumeTest(LabTest):
         self.estate.shell(f"mv engine/volume/estate {home}")
         used = self.container(MEMBER, "hsm", f"{USE} >&2; localhsm join", mode="ro", LOCALHSM_HOME=home)
         self.assertFalse(used.data["changed"])
+
+    def repair(self, user, cause, **more):
+        """Returns the command that 'localhsm doctor' suggests when the user can't access the estate."""
+        self.assertNotEqual(self.container(user, "hsm", CHANGE, check=False, **more).status, 0)
+        finding = self.container(user, "hsm", "localhsm doctor", check=False, **more).data["checks"][0]
+        self.assertEqual((finding["check"], finding["result"]), ("rights", "broken"))
+        self.assertIn(cause, finding["message"])
+        return finding["command"]
+
+    def test_doctor_suggests_a_working_copy_of_a_read_only_estate(self):
+        self.make_cluster()
+        more = {"mode": "ro", "HOME": f"{self.root}/tmp"}
+        for user, access in (MEMBER, "--group 54321"), (OWNER, "--owner-only"):
+            with self.subTest(access):
+                self.container(OWNER, "data", f"localhsm set access {access}")
+                command = self.repair(user, "Read-only file system", **more)
+                self.container(user, "hsm", f"{command}; {CHANGE}; localhsm doctor", **more)
+
+    def sudo_arguments(self, user, command):
+        """Returns the arguments that sudo would receive after the user's shell has expanded the command."""
+        return self.container(user, "hsm", f'sudo() {{ printf "%s\\n" "$@"; }}; {command}').stdout.splitlines()
+
+    def test_doctor_suggests_sharing_the_estate_of_another_user(self):
+        self.make_cluster()
+        # The second user is in the group that the first repair sets.
+        for damage, user in (("localhsm set access --owner-only", STRANGER),
+                             ("chmod g= data/estate/estate.db", "1003:1002")):
+            with self.subTest(damage):
+                self.container(OWNER, "data", damage)
+                words = self.sudo_arguments(user, self.repair(user, "owned by another user"))
+                # Like sudo, reset the environment.
+                self.container("0:0", "hsm", shlex.join(["env", "PATH=/usr/bin", *words]),
+                               LOCALHSM_HOME=None, LOCALHSM_CLIENT=None)
+                for each in user, STRANGER, OWNER:
+                    self.container(each, "hsm", f"{CHANGE}; localhsm doctor")
+
+    def test_doctor_does_not_suggest_locking_out_the_group_of_an_estate(self):
+        self.make_cluster()
+        nobody = "65534:65534"
+        self.assertEqual(self.sudo_arguments(nobody, self.repair(nobody, "log in again")),
+                         ["usermod", "-a", "-G", "54321", "nobody"])
+        self.container("65534:54321", "hsm", f"{CHANGE}; localhsm doctor")
 
     def test_numeric_group_ids(self):
         for group in ("54321", "+54321"):
