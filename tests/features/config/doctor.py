@@ -19,10 +19,11 @@ ROOT = pathlib.Path(__file__).resolve().parents[3]
 NOBODY = 65534
 
 # Shell code that runs before each test command. $ID is the cluster ID, $HSM1 and $HSM2 are its HSM IDs, $CFG is the
-# cloudhsm-cli configuration file, and $CA is the CA certificate file.
+# cloudhsm-cli configuration file, $SDK3 is that of key_mgmt_util, and $CA is the CA certificate file.
 PRELUDE = f"""set -e
 export LOCALHSM_ADMIN_PASSWORD='{PASSWORD}'
 CFG=$LOCALHSM_CLIENT/etc/cloudhsm-cli.cfg CA=$LOCALHSM_CLIENT/etc/customerCA.crt
+SDK3=$LOCALHSM_CLIENT/etc/cloudhsm_client.cfg
 stranger() {{ openssl req -x509 -newkey ed25519 -nodes -subj /CN=other -keyout other.key -out "$1"; }}
 lock() {{ for _ in $(seq 12); do CLOUDHSM_ROLE=$1 CLOUDHSM_PIN=$2:wrong-one cloudhsm-cli user list || :; done; }}
 as_admin() {{ CLOUDHSM_ROLE=admin CLOUDHSM_PIN=admin:$LOCALHSM_ADMIN_PASSWORD cloudhsm-cli "$@"; }}
@@ -37,6 +38,10 @@ LIBRARY = 'CLOUDHSM_CONFIG_FILENAME=$LOCALHSM_CLIENT/etc/cloudhsm-{}.cfg cloudhs
 KMU = f"key_mgmt_util singlecmd loginHSM -u CU -s alice -p '{PASSWORD}' findKey"
 PROVIDER = "printf '%s\\n' 'openssl_conf = i' '[i]' 'providers = p' '[p]' 'cloudhsm = c' '[c]' 'activate = 1'"
 STALE = """sed -i 's/"10\\.[0-9.]*"/"10.9.9.9"/'"""
+# The address of the HSM $HSM1.
+ADDRESS = "$(localhsm cloudhsmv2 describe-clusters --query 'Clusters[0].Hsms[0].EniIp' --output text)"
+UNREACHABLE = 'localhsm fault set --kind unreachable --hsm-id "$HSM1"'
+SDK3_CA = 'sed -i "s|$CA|$PWD/a.crt|" "$SDK3"'
 ENFORCE = "as_admin cluster mtls set-enforcement --level cluster"
 
 # Each case has a fixture name, a command that breaks the setup, the check that must fail, part of that check's message,
@@ -61,6 +66,8 @@ BROKEN = {
     "wrong_address": ("hsm2m", "configure-cli -a 10.9.9.9", "cli", "10.9.9.9, which doesn't exist", KEY),
     "other_cluster": ("hsm2m", 'sed -i "s/$ID/cluster-aaaaaaaaaaa/" "$CFG"', "cli", "doesn't exist", KEY),
     "outage": ("hsm2m", 'localhsm fault set --kind unreachable --cluster-id "$ID"', "cli", "'unreachable' fault", KEY),
+    "configured_away": ("hsm2m", f"configure-cli -a {ADDRESS} --disable-key-availability-check; {UNREACHABLE}", "cli",
+                        "every configured HSM", KEY),
     "one_away": ("hsm2m", 'localhsm fault set --kind unreachable --hsm-id "$HSM1"', "cli", "availability check", KEY),
     "one_hsm": ("hsm2m", 'delete_hsm "$HSM1"', "cli", "availability check", KEY),
     "no_hsm": ("hsm2m", 'configure-cli --disable-key-availability-check; delete_hsm "$HSM1"; delete_hsm "$HSM2"',
@@ -78,6 +85,11 @@ BROKEN = {
     "dyn": ("hsm2m", 'echo [] >"${CFG/-cli.cfg/-dyn.cfg}"', "dyn", "is not valid", LIBRARY.format("dyn")),
     "variable": ("hsm2m", "export CLOUDHSM_CONFIG_FILENAME=/none", "config-variable", "/none", KEY),
     "sdk3_address": ("hsm1", "configure -a 10.9.9.9", "sdk3", "no HSM has that address", KMU),
+    "sdk3_away": ("hsm1", f"configure-cli --disable-key-availability-check; configure -a {ADDRESS}; {UNREACHABLE}",
+                  "sdk3", "doesn't respond", KMU),
+    "sdk3_ca": ("hsm1", f"configure -a {ADDRESS}; stranger a.crt; {SDK3_CA}", "sdk3", "can't verify", KMU),
+    "sdk3_no_ca": ("hsm1", f"configure -a {ADDRESS}; {SDK3_CA}", "sdk3", "a.crt", KMU),
+    "sdk3_invalid": ("hsm1", f'configure -a {ADDRESS}; echo {{ >"$SDK3"', "sdk3", "never closed", KMU),
     "no_role": ("hsm2m", f"export CLOUDHSM_PIN='alice:{PASSWORD}'", "credentials", "CLOUDHSM_ROLE is not",
                 "cloudhsm-cli key list"),
     "no_pin": ("hsm2m", "export CLOUDHSM_ROLE=admin", "credentials", "CLOUDHSM_PIN is not", LIST),
@@ -147,6 +159,21 @@ class DoctorTest(LabTest):
                 self.repair(check, cause)
                 self.assertEqual(self.findings(), [])
                 self.type(client)
+
+    def test_sdk3_with_an_unsupported_hsm_type_is_broken_only_if_another_cluster_would_work(self):
+        cause = "does not support hsm2m.medium"
+        self.start()
+        self.type(f"configure -a {ADDRESS}")
+        self.assertEqual(self.findings(), [])
+        for _ in "cloudhsm_client.cfg", "cloudhsm_mgmt_util.cfg":
+            self.repair("sdk3", cause, "warning")
+        self.assertNotIn("sdk3", [each["check"] for each in self.findings("warning")])
+
+        self.type(f"address={ADDRESS}; localhsm up --hsm-type hsm1.medium; configure -a $address")
+        self.assertNotEqual(self.type("key_mgmt_util singlecmd getHSMInfo", check=False).status, 0)
+        self.repair("sdk3", cause)
+        self.assertEqual(self.findings(), [])
+        self.type("key_mgmt_util singlecmd getHSMInfo")
 
     def test_unusable_credentials_are_diagnosed(self):
         self.start()
