@@ -6,6 +6,8 @@ a command must have a test case, which triggers the error and then follows the h
 longer script are in hint_scripts.py. For hints that depend on the estate's state, see next_steps.py.
 """
 
+import base64
+import hashlib
 import json
 import os
 import re
@@ -438,6 +440,8 @@ class ProcedureTest(LabTest):
         self.estate = self.lab.estate(recipe)
         self.session = lab.LiveSession(self.estate, env={**DETAIL, "HOME": self.estate.work}).__enter__()
         self.addCleanup(self.session.__exit__, None, None, None)
+        # Let the session exit normally, because a killed process reports neither leaks nor coverage.
+        self.addCleanup(self.session.end)
         self.session.must(login)
 
     def hint(self, line, *parts):
@@ -550,6 +554,148 @@ class ProcedureTest(LabTest):
         self.estate.ask(*trust.split(), as_user=ADMIN)
         self.session.must(wrap)
         self.follow("key delete --filter attr.label=k", '"k" has destroyable=false')
+
+    def make_aes(self, label, options=""):
+        self.session.must(f"{AES.replace('label k', f'label {label}')} {options}")
+
+    def test_attributes_of_new_keys(self):
+        self.start("hsm2m")
+        pair = "key generate-asymmetric-pair ec --curve secp256r1 --public-label p --private-label s"
+        for line, option, attribute, reason in (
+                (AES, "--attributes", "label=other", "its own option"),
+                (AES, "--attributes", "trusted=true", "only an admin"),
+                (AES, "--attributes", "sensitive=false", "a secret key is sensitive"),
+                (pair, "--public-attributes", "unwrap=true", "a public key cannot unwrap"),
+                (pair, "--private-attributes", "wrap=true", "a private key cannot wrap")):
+            line += f" {option} destroyable=true"
+            self.hint(f"{line} {attribute}", f"Remove {attribute} from {option}, ", reason)
+            self.session.must(line)
+
+    def test_refused_attribute_changes(self):
+        self.start("hsm1")
+        self.make_aes("k")
+        self.make_aes("sealed", "--attributes extractable=false")
+        self.make_aes("fixed", "--attributes modifiable=false")
+        self.session.must("key generate-asymmetric-pair ec --curve secp256r1 --public-label p --private-label s")
+        for label, name, value, reason, needs_new_key in (
+                ("k", "extractable", "true", "already has extractable=true", False),
+                ("k", "token", "true", "already has token=true", False),
+                ("sealed", "extractable", "false", "already has extractable=false", False),
+                ("k", "sensitive", "false", "a secret key is sensitive", False),
+                ("s", "wrap", "true", "a private key cannot wrap", False),
+                ("sealed", "extractable", "true", "can never be made extractable", True),
+                ("s", "sensitive", "false", "fixed when the key is created", True),
+                ("k", "id", "0x01", "this HSM type doesn't allow it", True),
+                ("fixed", "encrypt", "true", "has modifiable=false", True)):
+            hint = self.hint(f"key set-attribute --filter attr.label={label} --name {name} --value {value}",
+                             f'"{label}"', reason)
+            self.assertEqual("Create a new key" in hint, needs_new_key, hint)
+
+    def test_no_command_is_suggested_for_a_key_that_cannot_be_changed(self):
+        self.start("hsm2m")
+        self.make_aes("k", "--attributes wrap-with-trusted=true")
+        self.make_aes("fixed", "--attributes modifiable=false destroyable=false")
+        self.make_aes("fixed-kek", "--attributes modifiable=false wrap=true")
+        self.make_aes("session-kek", "--session --attributes wrap=true")
+        self.make_aes("session", "--session --attributes modifiable=false")
+        wrap = "key wrap aes-zero-pad --payload-filter attr.label={} --wrapping-filter attr.label={}"
+        share = "key share --username bob --role crypto-user --filter attr.label="
+        for line, *parts in (
+                (wrap.format("fixed-kek", "fixed"), "wrap=false", "modifiable=false. Use another key."),
+                ("key delete --filter attr.label=fixed", "destroyable=false", "modifiable=false"),
+                (wrap.format("k", "fixed-kek"), "Use a trusted key.", "modifiable=false"),
+                (wrap.format("k", "session-kek"), "Use a trusted key.", "is a session key"),
+                (share + "session", "modifiable=false", "without --session")):
+            self.assertNotIn("set-attribute", self.hint(line, *parts))
+        self.session.must(share + "fixed-kek")
+
+    def test_owner_of_a_shared_key_must_change_it(self):
+        self.start("hsm2m")
+        self.make_aes("k", "--share-crypto-users bob")
+        self.session.must("logout")
+        self.session.must(lab.LOGIN_BOB)
+        self.make_aes("data")
+        wrap = "key wrap aes-zero-pad --payload-filter attr.label=data --wrapping-filter attr.label=k"
+        command = re.search("'(key .*)'", self.hint(wrap, "ask its owner, alice, to run"))[1]
+        self.estate.ask(*command.split(), as_user=ALICE)
+        self.session.must(wrap)
+
+    def test_wrong_type_of_key(self):
+        self.start("nonfips_keys")
+        sign = "crypto sign {} --hash-function sha256 --data-path message.txt --key-filter attr.label={}".format
+        self.hint(sign("ecdsa", "rsa-priv"), "an RSA private key, but", "the rsa-pkcs or rsa-pkcs-pss mechanism")
+        self.session.must(sign("rsa-pkcs", "rsa-priv"))
+        self.hint(sign("ecdsa", "ed-priv"), "an Ed25519 private key, but", "the ed25519 mechanism")
+        self.session.must("crypto sign ed25519 --data-path message.txt --key-filter attr.label=ed-priv")
+        self.assertRegex(self.hint(sign("ecdsa", "kek"), "an AES key, but"), r"Select another key\.$")
+
+        export = "key generate-file --path out.pem --encoding {} --filter attr.label={}".format
+        self.hint(export("pem", "kek"), '"kek" is an AES key. Select an RSA, EC, or ML-DSA key.')
+        self.hint(export("reference-pem", "ed-priv"), '"ed-priv" is an Ed25519 private key', "change --encoding")
+        self.session.must(export("cloudhsm-reference-pem", "ed-priv"))
+
+        wrap = "key wrap {} --payload-filter attr.label={} --wrapping-filter attr.label={}".format
+        oaep = " --hash-function sha256 --mgf mgf1-sha256"
+        self.hint(wrap("rsa-oaep" + oaep, "rsa-priv", "wrapping"), "an RSA private key. Use the rsa-aes mechanism")
+        self.session.must(wrap("rsa-aes" + oaep, "rsa-priv", "wrapping"))
+        self.session.must("key delete --filter attr.label=sign-priv")
+        self.hint(wrap("aes-zero-pad", "sign-pub", "kek"), "use key generate-file --encoding pem")
+        self.session.must(export("pem", "sign-pub"))
+
+    def test_unsupported_keys(self):
+        self.start("hsm2m")
+        pair = "key generate-asymmetric-pair ec --public-label p --private-label s --curve "
+        self.hint(pair + "ed25519", "Choose another algorithm", "localhsm-policy(7)")
+        self.session.must(pair + "secp256r1")
+        self.estate.shell("for bits in 2048 2056; do openssl genrsa $bits | openssl pkey -pubout -out $bits.pem; done")
+        imports = "key import pem --label k --key-type-class rsa-public --path "
+        self.hint(imports + "2056.pem", "the key in 2056.pem", "Use a 2048-bit")
+        self.session.must(imports + "2048.pem")
+
+    def test_data_of_the_wrong_length(self):
+        self.start("nonfips_keys")
+        sign = "crypto sign rsa-pkcs --key-filter attr.label=rsa-priv --hash-function sha256 --data-type digest --data "
+        digest = hashlib.sha256(self.estate.read("message.txt")).digest()
+        self.hint(sign + base64.b64encode(digest).decode(), "value of --data must be the DigestInfo prefix")
+        prefix = bytes.fromhex("3031300d060960864801650304020105000420")
+        signature = self.session.must(sign + base64.b64encode(prefix + digest).decode())["signature"]
+        self.assertEqual(base64.b64decode(signature), self.estate.read("message.rsa"))
+
+        self.estate.write("long", "x" * 16001)
+        sign = "crypto sign {} --key-filter attr.label=ed-priv --data-path long".format
+        mechanism = re.search("with (.*) instead", self.hint(sign("ed25519"), "The file long is too long"))[1]
+        answer = self.session.ask(sign(mechanism))
+        self.assertTrue(answer["error_code"] == 0 or lab.lacks_openssl(answer), answer)
+
+    def test_ml_dsa(self):
+        self.start("hsm2m")
+        answer = self.session.ask("key generate-asymmetric-pair ml-dsa --mldsa-algorithm ML-DSA-44 --public-label p "
+                                  "--private-label s --private-attributes sign=true")
+        if lab.lacks_openssl(answer):
+            self.skipTest(answer["data"])
+        self.make_aes("k", "--attributes wrap=true")
+        self.hint("key wrap aes-zero-pad --payload-filter attr.label=s --wrapping-filter attr.label=k",
+                  '"s" is an ML-DSA key', "replicate it")
+        sign = "crypto sign {} --key-filter attr.label=s --data YQ==".format
+        self.hint(sign("ecdsa --hash-function sha256"), "use the ml-dsa mechanism")
+        self.hint(sign("ml-dsa --hash-function shake256 --data-type external-mu"), "64-byte binary value mu",
+                  "--data-type raw")
+        self.session.must(sign("ml-dsa --hash-function shake256 --data-type raw"))
+
+    def test_wrapped_key_in_a_text_format(self):
+        self.start("nonfips_keys")
+        wrapped = self.session.must("key wrap aes-zero-pad --payload-filter attr.label=data "
+                                    "--wrapping-filter attr.label=kek")
+        text = wrapped["wrapped_key_data"]
+        unwrap = "key unwrap aes-zero-pad --filter attr.label=kek --key-type-class aes --label copy "
+        for content, *parts in (
+                (json.dumps(wrapped), "contains JSON", "pass that base64 text with --data"),
+                (f"-----BEGIN KEY-----\n{text}\n-----END KEY-----\n", "is in PEM format", "binary wrapped key"),
+                (f'"{text}"\n', "contains text", "remove any quotes")):
+            self.estate.write("k.txt", content)
+            self.hint(unwrap + "--data-path k.txt", "The file k.txt ", *parts)
+        self.hint(unwrap + "--data " + base64.b64encode(text.encode()).decode(), "base64 twice")
+        self.session.must(unwrap + "--data " + text)
 
     def test_replicate(self):
         self.estate = self.lab.estate("empty_strangers")

@@ -77,24 +77,31 @@ static void advise_policy(const struct args *args, struct error *err)
 			 : "Choose another algorithm or setting");
 }
 
+static const char *describe_data_type(const char *type, enum error_code code)
+{
+	if (strcmp(type, "external-mu") == 0)
+		return "the 64-byte binary value mu, which this command's --help explains";
+	if (code == ERR_DIGEST_INFO)
+		return "the DigestInfo prefix (RFC 8017, section 9.2) followed by the binary hash";
+	return "the binary hash of the message, not the message or a hexadecimal hash";
+}
+
 static void advise_data_length(const struct args *args, struct error *err)
 {
 	const char *path = args_text_by_name(args, "data-path");
 	const char *type = args_text_by_name(args, "data-type");
 
 	if (!type || strcmp(type, "raw") == 0)
-		error_advise(err, "%s%s is too long for this mechanism. Use ed25519ph instead.",
+		error_advise(err,
+		    "%s%s is too long for this mechanism. Sign and verify it with ed25519ph "
+		    "--data-type raw --hash-function sha512 instead.",
 		    path ? "The file " : "The value of --data", path ? path : "");
 	else
 		error_advise(err,
 		    "With --data-type %s, %s%s must be %s. To pass the message itself, use "
 		    "--data-type raw.",
 		    type, path ? "the content of " : "the decoded value of --data",
-		    path ? path : "",
-		    err->code == ERR_DIGEST_INFO
-			? "the DigestInfo prefix (RFC 8017, section 9.2) followed by the binary "
-			  "hash"
-			: "the binary hash of the message, not the message or a hexadecimal hash");
+		    path ? path : "", describe_data_type(type, err->code));
 }
 
 /* Returns why a new key can't be created with the attribute, or NULL if it can. */

@@ -295,28 +295,57 @@ static void advise_change(const struct args *args, const struct named_key *key, 
 {
 	const char *name = args_text_by_name(args, "name");
 	const enum key_attribute attribute = name ? key_attribute_from_name(name) : ATTR_COUNT;
-	const struct attribute_value on = {.attribute = attribute, .flag = true};
+	size_t count = 0;
+	const char *const *values = args_list(args, args_option(args, "value"), &count);
+	struct attribute_value value = {.attribute = attribute};
 	const char *reason;
 
-	if (attribute == ATTR_COUNT)
+	if (attribute == ATTR_COUNT || count == 0)
 		return;
 	if (attribute == ATTR_TRUSTED) {
 		error_advise(err,
 		    "Only an admin can mark key %s as trusted. Ask an admin to do so.", key->name);
 		return;
 	}
-	if (attribute == ATTR_EXTRACTABLE && !key_view_flag(&key->view, attribute))
+	value.flag = strcmp(values[0], "true") == 0;
+	if (key_attribute_rows[attribute].kind == ATTRIBUTE_BOOL &&
+	    key_view_flag(&key->view, attribute) == value.flag) {
+		error_advise(err, "Key %s already has %s=%s, so you don't need to change it.",
+		    key->name, name, values[0]);
+		return;
+	}
+	reason = key_class_refusal(key->view.class, &value);
+	if (reason) {
+		error_advise(err, "You can't set %s to this value on key %s, because %s.", name,
+		    key->name, reason);
+		return;
+	}
+	if (attribute == ATTR_EXTRACTABLE && value.flag)
 		reason = "a nonextractable key can never be made extractable";
 	else if (attribute == ATTR_WRAP_WITH_TRUSTED || attribute == ATTR_TOKEN)
 		reason = "this attribute can only be changed from false to true";
 	else if ((key_attribute_rows[attribute].traits & SET_BY_OWNER) == 0)
 		reason = "this attribute is fixed when the key is created";
 	else
-		reason = key_class_refusal(key->view.class, &on);
+		reason = "this HSM type doesn't allow it";
 	error_advise(err,
 	    "You can't set %s to this value on key %s, because %s. Create a new key if you need "
 	    "different attributes.",
-	    name, key->name, reason ? reason : "this HSM type doesn't allow it");
+	    name, key->name, reason);
+}
+
+static void advise_session(const struct named_key *key, struct error *err)
+{
+	if (key_view_flag(&key->view, ATTR_MODIFIABLE))
+		error_advise(err,
+		    "Key %s is a session key. To convert it to a token key, run '{cli}key "
+		    "set-attribute --filter key-reference=%s --name token --value true{cluster}'.",
+		    key->name, key->reference);
+	else
+		error_advise(err,
+		    "Key %s is a session key, and can't be converted to a token key because it has "
+		    "modifiable=false. Create a new key without --session.",
+		    key->name);
 }
 
 /* Adds a hint when a command fails to export, modify, or delete a key. */
@@ -346,10 +375,7 @@ static void advise_target(const struct connection *connection, const struct args
 		advise_change(args, key, err);
 		break;
 	case ERR_KEY_SESSION:
-		error_advise(err,
-		    "Key %s is a session key. To convert it to a token key, run '{cli}key "
-		    "set-attribute --filter key-reference=%s --name token --value true{cluster}'.",
-		    key->name, key->reference);
+		advise_session(key, err);
 		break;
 	case ERR_SHARE_TWICE:
 	case ERR_SHARE_NOT_SHARED:
@@ -366,11 +392,20 @@ static void advise_target(const struct connection *connection, const struct args
 
 static void advise_trusted(const struct named_key *key, struct error *err)
 {
-	error_advise(err,
-	    "The payload key has wrap-with-trusted=true, but wrapping key %s is not trusted. Use a "
-	    "trusted key, or ask an admin to run '{cli}key set-attribute --filter key-reference=%s "
-	    "--name trusted --value true{cluster}'.",
-	    key->name, key->reference);
+	const bool is_token = key_view_flag(&key->view, ATTR_TOKEN);
+
+	if (is_token && key_view_flag(&key->view, ATTR_MODIFIABLE))
+		error_advise(err,
+		    "The payload key has wrap-with-trusted=true, but wrapping key %s is not "
+		    "trusted. Use a trusted key, or ask an admin to run '{cli}key set-attribute "
+		    "--filter key-reference=%s --name trusted --value true{cluster}'.",
+		    key->name, key->reference);
+	else
+		error_advise(err,
+		    "The payload key has wrap-with-trusted=true, but wrapping key %s is not "
+		    "trusted. Use a trusted key. An admin can't mark this key as trusted, because "
+		    "it %s.",
+		    key->name, is_token ? "has modifiable=false" : "is a session key");
 }
 
 static bool is_about_target(enum error_code code)
@@ -378,7 +413,7 @@ static bool is_about_target(enum error_code code)
 	static const enum error_code codes[] = {ERR_KEY_NOT_EXTRACTABLE, ERR_KEY_NOT_DESTROYABLE,
 	    ERR_KEY_NOT_MODIFIABLE, ERR_ATTRIBUTE_VALUE, ERR_KEY_SESSION, ERR_KEY_NO_PUBLIC,
 	    ERR_SHARE_TWICE, ERR_SHARE_NOT_SHARED, ERR_SHARE_PUBLIC, ERR_WRAP_TOO_LARGE,
-	    ERR_WRAP_LENGTH, ERR_WRAP_SHORT, ERR_SALT_LENGTH};
+	    ERR_WRAP_LENGTH, ERR_WRAP_SHORT};
 
 	for (size_t i = 0; i < ARRAY_LENGTH(codes); i++) {
 		if (codes[i] == code)
