@@ -250,6 +250,106 @@ START_TEST(new_hsm_gets_all_trust_anchors_except_deregistered_ones)
 }
 END_TEST
 
+START_TEST(an_anchor_does_not_spread_from_an_hsm_without_the_quorum)
+{
+	const struct hsm_view *missed = _i ? &first : &second, *other = _i ? &second : &first;
+
+	succeed(add_anchor(client_ca));
+	lose(missed);
+	succeed(set_value(QUORUM_CLUSTER, 2));
+	lose(other);
+	succeed(add_anchor(p384_root));
+	succeed(mtls_deregister(connection, 1, NULL, &err));
+	lose(NULL);
+	expect_anchors(missed->eni_ip, p384_root, NULL);
+	expect_anchors(create_hsm(first.cluster_id, "us-east-1a").eni_ip, client_ca, NULL);
+}
+END_TEST
+
+/* Adds a third HSM to the cluster, and leaves only the first HSM reachable. */
+static void isolate_first_of_three(void)
+{
+	fault(create_hsm(first.cluster_id, "us-east-1a").hsm_id, true);
+	lose(&second);
+}
+
+static void reconnect_all(void)
+{
+	run_sql("DELETE FROM fault");
+	look();
+}
+
+START_TEST(with_a_quorum_a_new_hsm_gets_the_anchors_that_most_hsms_have)
+{
+	isolate_first_of_three();
+	succeed(add_anchor(p384_root));
+	reconnect_all();
+	lose(&first);
+	succeed(add_anchor(client_ca));
+	lose(NULL);
+	succeed(set_value(QUORUM_CLUSTER, 2));
+	expect_anchors(first.eni_ip, p384_root, NULL);
+	expect_anchors(create_hsm(first.cluster_id, "us-east-1a").eni_ip, client_ca, NULL);
+}
+END_TEST
+
+START_TEST(with_a_quorum_a_new_hsm_gets_the_admins_that_most_hsms_have)
+{
+	struct hsm_view fourth;
+
+	isolate_first_of_three();
+	succeed(create("eve", ROLE_ADMIN, NULL));
+	reconnect_all();
+	lose(&first);
+	succeed(create("gus", ROLE_ADMIN, NULL));
+	lose(NULL);
+	succeed(set_value(QUORUM_USER, 2));
+	fourth = create_hsm(first.cluster_id, "us-east-1a");
+	ck_assert(has_user(first.eni_ip, "eve") && !has_user(fourth.eni_ip, "eve"));
+	ck_assert(has_user(fourth.eni_ip, "gus"));
+}
+END_TEST
+
+/* One HSM has a key that the other HSM missed, and the other HSM has deleted the key's owner. */
+START_TEST(new_hsm_never_gets_a_key_without_its_owner)
+{
+	const struct hsm_view *holder = _i ? &first : &second, *other = _i ? &second : &first;
+	struct hsm_view third;
+
+	lose(other);
+	switch_to("alice", ROLE_CRYPTO_USER);
+	make_key("orphan");
+	lose(holder);
+	switch_to("admin", ROLE_ADMIN);
+	succeed(user_delete(connection, "alice", ROLE_CRYPTO_USER, NULL, &err));
+	lose(NULL);
+	third = create_hsm(first.cluster_id, "us-east-1a");
+	ck_assert_int_eq(has_user(third.eni_ip, "alice"), holder == &first);
+	expect_same_keys(third.eni_ip, first.eni_ip, holder == &first);
+}
+END_TEST
+
+START_TEST(new_hsm_enforces_mutual_tls_although_the_first_hsm_missed_the_change)
+{
+	char certificate[96];
+
+	succeed(add_anchor(client_ca));
+	write_file("client.crt", client_pem, strlen(client_pem));
+	write_file("client.key", client_key, strlen(client_key));
+	(void)snprintf(certificate, sizeof(certificate), "%s", path_of("client.crt"));
+	succeed(config_set_mtls(config, 0, certificate, path_of("client.key"), &err));
+	client_free(client);
+	succeed(client_new(estate_store(estate), config, &ports, &client, &err));
+	log_in("admin", ROLE_ADMIN);
+	lose(&first);
+	succeed(mtls_set_level(connection, MTLS_CLUSTER, NULL, &err));
+	lose(NULL);
+	ck_assert_int_eq(open_hsm(first.eni_ip).row.mtls_level, MTLS_NONE);
+	ck_assert_int_eq(open_hsm(create_hsm(first.cluster_id, "us-east-1a").eni_ip).row.mtls_level,
+	    MTLS_CLUSTER);
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("client-gather");
@@ -262,6 +362,11 @@ int main(void)
 	tcase_add_test(tests, admins_do_not_spread_from_an_hsm_without_the_quorum);
 	tcase_add_test(tests, admins_do_not_spread_from_an_hsm_that_got_a_quorum_later);
 	tcase_add_test(tests, new_hsm_gets_all_trust_anchors_except_deregistered_ones);
+	tcase_add_loop_test(tests, an_anchor_does_not_spread_from_an_hsm_without_the_quorum, 0, 2);
+	tcase_add_test(tests, with_a_quorum_a_new_hsm_gets_the_anchors_that_most_hsms_have);
+	tcase_add_test(tests, with_a_quorum_a_new_hsm_gets_the_admins_that_most_hsms_have);
+	tcase_add_loop_test(tests, new_hsm_never_gets_a_key_without_its_owner, 0, 2);
+	tcase_add_test(tests, new_hsm_enforces_mutual_tls_although_the_first_hsm_missed_the_change);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

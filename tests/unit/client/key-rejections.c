@@ -2,9 +2,13 @@
  * Tests the requests that the client itself rejects, such as those during which an HSM becomes
  * unreachable. Each test also makes a similar request that succeeds.
  */
+#include "base/guess.h"
+#include "base/leniency.h"
 #include "client/private.h"
+#include "localhsm/fault.h"
 #include "localhsm/held-token.h"
 #include "localhsm/hsm-user.h"
+#include "localhsm/hsm.h"
 #include "localhsm/key-numbers.h"
 #include "localhsm/mfa.h"
 #include "client-quorum-fixture.h"
@@ -12,6 +16,8 @@
 
 static void setup_alice(void)
 {
+	guess_choose(GUESS_COUNT);
+	leniency_set_judge(LENIENCY_NO_JUDGE);
 	setup_clone();
 	succeed(log_in_to(connection, "admin", ROLE_ADMIN));
 	succeed(create("alice", ROLE_CRYPTO_USER, NULL));
@@ -179,6 +185,26 @@ START_TEST(exporting_from_a_pair_needs_both_keys_on_two_hsms)
 	refuse(export_public_key("attr.label=partial"), ERR_KEY_AVAILABILITY, "at least 2 HSMs");
 	succeed(make_pair("complete", CURVE_SECP256R1, false));
 	succeed(export_public_key("attr.label=complete"));
+}
+END_TEST
+
+START_TEST(exporting_from_two_keys_needs_them_to_be_a_pair)
+{
+	const struct attribute_value label = {.attribute = ATTR_LABEL, .text = "mixed"};
+	const char *const words[][2] = {{"attr.label=one", "attr.class=public-key"},
+	    {"attr.label=two", "attr.class=private-key"}};
+
+	succeed(make_pair("one", CURVE_SECP256R1, false));
+	succeed(make_pair("two", CURVE_SECP256R1, false));
+	succeed(export_public_key("attr.label=one"));
+	for (size_t i = 0; i < ARRAY_LENGTH(words); i++) {
+		struct key_filter filter = KEY_FILTER_INIT;
+
+		succeed(key_filter_parse(words[i], 2, &filter, &err));
+		succeed(key_set_attribute(connection, &filter, &label, NULL, &err));
+		key_filter_done(&filter);
+	}
+	refuse(export_public_key("attr.label=mixed"), ERR_KEY_NOT_SINGLE, "matched 2 keys");
 }
 END_TEST
 
@@ -350,6 +376,198 @@ START_TEST(an_mfa_file_must_have_an_rsa_key)
 }
 END_TEST
 
+#define AUTHDATA(signature)                                                                        \
+	"{\"Version\": \"1.0\", \"Data\": [{\"Digest\": "                                          \
+	"\"0000000000000000000000000000000000000000000=\", \"Signature\": \"" signature "\"}]}"
+
+static const struct {
+	const char *text, *reason;
+} invalid_authdata[] = {
+    {AUTHDATA("AAAA"), "it has no PublicKey"},
+    {AUTHDATA("****"), "each Digest needs a Signature in base64"},
+    {"[]", "the file and each entry of Data must be objects"},
+    {"{", "line 1"},
+};
+
+START_TEST(an_invalid_mfa_file_is_rejected_with_the_reason)
+{
+	struct authdata *authdata = NULL;
+
+	write_file("authdata", invalid_authdata[_i].text, strlen(invalid_authdata[_i].text));
+	refuse(authdata_read(path_of("authdata"), true, &authdata, &err), ERR_AUTHDATA,
+	    invalid_authdata[_i].reason);
+	ck_assert_ptr_null(authdata);
+}
+END_TEST
+
+START_TEST(a_certificate_that_the_cluster_lacks_cannot_be_read)
+{
+	struct store *store = estate_store(estate);
+	struct bytes pem = BYTES_INIT;
+	struct cluster_row row;
+	bool found = false;
+
+	succeed(store_begin(store, STORE_NO_FLUSH, &err));
+	succeed(store_cluster_get(store, first.cluster_id, &row, &found, &err));
+	free(row.hsm_certificate);
+	row.hsm_certificate = NULL;
+	succeed(store_cluster_put(store, &row, &err));
+	succeed(store_commit(store, &err));
+	cluster_row_done(&row);
+	refuse(hsm_get_certificate(connection, HSM_CLUSTER_BY_MANUFACTURER, &pem, &err),
+	    ERR_CERTIFICATE_INVALID, "The HSM has no such certificate");
+	succeed(hsm_get_certificate(connection, HSM_CLUSTER_BY_CUSTOMER, &pem, &err));
+	bytes_done(&pem);
+}
+END_TEST
+
+static void delete_second_hsm(void)
+{
+	succeed(delete_hsm(first.cluster_id, second.hsm_id));
+}
+
+static void delete_both_hsms(void)
+{
+	delete_second_hsm();
+	succeed(delete_hsm(first.cluster_id, first.hsm_id));
+}
+
+START_TEST(a_request_needs_a_login_on_at_least_one_hsm)
+{
+	log_in_again("admin", ROLE_ADMIN);
+	create_hsm(first.cluster_id, "us-east-1a");
+	delete_both_hsms();
+	/* The client logs in to the new HSM only when it connects. */
+	refuse(create("bob", ROLE_CRYPTO_USER, NULL), ERR_USER_REQUIRED, "");
+	ck_assert_int_eq(connection_role(connection), ROLE_ADMIN);
+	connect_both();
+	succeed(create("bob", ROLE_CRYPTO_USER, NULL));
+}
+END_TEST
+
+static bool allow_all(void *context, enum leniency_id id)
+{
+	(void)context;
+	(void)id;
+	return true;
+}
+
+/* Selects a guess's alternative, which has an effect only if strict mode is checked. */
+static void choose_alternative(enum guess_id guess)
+{
+	leniency_set_judge((struct leniency_judge){allow_all, NULL});
+	guess_choose(guess);
+}
+
+static void remove_one_copy(void)
+{
+	run_sql(removals[0]);
+}
+
+/* Only the first situation was measured on AWS, so the others depend on a guess. */
+static const struct {
+	void (*lose_copy)(void);
+	enum client_library library;
+	bool is_measured;
+} losses[] = {
+    {delete_second_hsm, LIBRARY_JCE, true},
+    {delete_second_hsm, LIBRARY_PKCS11, false},
+    {lose_second_hsm, LIBRARY_JCE, false},
+    {remove_one_copy, LIBRARY_JCE, false},
+};
+
+static int wrap_with_itself(uint64_t key)
+{
+	const struct wrap_parameters parameters = {.mechanism = WRAP_AES_ZERO_PAD};
+	struct wrapped_key wrapped = WRAPPED_KEY_INIT;
+	int rc = key_wrap(
+	    connection, &parameters, KEY_HANDLE(key), KEY_HANDLE(key), NULL, NULL, &wrapped, &err);
+
+	wrapped_key_done(&wrapped);
+	return rc;
+}
+
+START_TEST(a_library_can_keep_using_a_key_that_is_left_on_one_hsm)
+{
+	const uint64_t key = generate_aes(false);
+
+	client_set_library(client, losses[_i].library);
+	succeed(wrap_with_itself(key));
+	losses[_i].lose_copy();
+	succeed(wrap_with_itself(key));
+	choose_alternative(GUESS_AVAILABILITY_AT_FIRST_USE);
+	if (losses[_i].is_measured)
+		succeed(wrap_with_itself(key));
+	else
+		refuse(wrap_with_itself(key), ERR_KEY_AVAILABILITY, "at least 2 HSMs");
+}
+END_TEST
+
+static void fail_while_connecting(void)
+{
+	struct connection *unused = NULL;
+
+	fault(first.hsm_id, true);
+	fault(second.hsm_id, true);
+	refuse(client_connect(client, first.cluster_id, &unused, &err), ERR_HSM_DISCONNECTED, "");
+	run_sql("DELETE FROM fault");
+}
+
+static void fail_while_idle(void)
+{
+	size_t count = 0;
+
+	succeed(estate_fault_set(estate, first.hsm_id, FAULT_UNREACHABLE, &err));
+	succeed(estate_fault_set(estate, second.hsm_id, FAULT_UNREACHABLE, &err));
+	succeed(estate_fault_clear(estate, first.hsm_id, FAULT_UNREACHABLE, &count, &err));
+}
+
+static void replace_hsms_after_deleting_all(void)
+{
+	delete_both_hsms();
+	create_hsm(first.cluster_id, "us-east-1a");
+}
+
+static void (*const outages[])(void) = {
+    fail_while_connecting, fail_while_idle, replace_hsms_after_deleting_all};
+
+static enum user_role role_after(void (*outage)(void))
+{
+	outage();
+	connect_both();
+	return connection_role(connection);
+}
+
+START_TEST(an_outage_ends_the_login_of_the_pkcs11_library)
+{
+	client_set_library(client, LIBRARY_PKCS11);
+	ck_assert_int_eq(role_after(outages[_i]), ROLE_NONE);
+}
+END_TEST
+
+START_TEST(under_the_alternative_only_the_pkcs11_library_logs_in_again)
+{
+	const bool is_pkcs11 = _i % 2;
+
+	choose_alternative(GUESS_PKCS11_LOGIN_AFTER_OUTAGE);
+	client_set_library(client, is_pkcs11 ? LIBRARY_PKCS11 : LIBRARY_JCE);
+	ck_assert_int_eq(role_after(outages[_i / 2]), is_pkcs11 ? ROLE_CRYPTO_USER : ROLE_NONE);
+}
+END_TEST
+
+START_TEST(a_partly_created_user_is_removed_only_under_the_alternative)
+{
+	log_in_again("admin", ROLE_ADMIN);
+	succeed(estate_fault_set(estate, second.hsm_id, FAULT_REFUSES, &err));
+	succeed(connection_request(connection, &err));
+	refuse(create("bob", ROLE_CRYPTO_USER, NULL), ERR_HSM_REFUSED, "");
+	ck_assert(has_user(first.eni_ip, "bob"));
+	choose_alternative(GUESS_PARTIAL_CHANGE);
+	refuse(create("carol", ROLE_CRYPTO_USER, NULL), ERR_HSM_REFUSED, "");
+	ck_assert(!has_user(first.eni_ip, "carol"));
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("client-key-rejections");
@@ -365,6 +583,7 @@ int main(void)
 	tcase_add_test(tests, an_ed25519_key_cannot_be_imported_in_plaintext);
 	tcase_add_loop_test(
 	    tests, exporting_from_a_pair_needs_both_keys_on_two_hsms, 0, ARRAY_LENGTH(removals));
+	tcase_add_test(tests, exporting_from_two_keys_needs_them_to_be_a_pair);
 	tcase_add_test(tests, wrapping_fails_if_the_hsm_cannot_record_it);
 	tcase_add_test(tests, deleting_a_session_key_fails_if_its_hsm_is_lost);
 	tcase_add_test(tests, replicating_a_key_needs_two_hsms_in_the_source);
@@ -373,6 +592,17 @@ int main(void)
 	tcase_add_test(tests, mfa_needs_a_signature_only_for_each_hsm_that_sent_a_challenge);
 	tcase_add_test(tests, an_approval_file_must_name_each_signature_file);
 	tcase_add_test(tests, an_mfa_file_must_have_an_rsa_key);
+	tcase_add_loop_test(tests, an_invalid_mfa_file_is_rejected_with_the_reason, 0,
+	    ARRAY_LENGTH(invalid_authdata));
+	tcase_add_test(tests, a_certificate_that_the_cluster_lacks_cannot_be_read);
+	tcase_add_test(tests, a_request_needs_a_login_on_at_least_one_hsm);
+	tcase_add_loop_test(
+	    tests, a_library_can_keep_using_a_key_that_is_left_on_one_hsm, 0, ARRAY_LENGTH(losses));
+	tcase_add_loop_test(
+	    tests, an_outage_ends_the_login_of_the_pkcs11_library, 0, ARRAY_LENGTH(outages));
+	tcase_add_loop_test(tests, under_the_alternative_only_the_pkcs11_library_logs_in_again, 0,
+	    2 * ARRAY_LENGTH(outages));
+	tcase_add_test(tests, a_partly_created_user_is_removed_only_under_the_alternative);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

@@ -2,6 +2,7 @@
  */
 #include "token-fixture.h"
 
+#include "base/leniency.h"
 #include "partition/quorum/approval.h"
 
 static struct quorum_approval *read_approval(void)
@@ -294,6 +295,36 @@ START_TEST(a_token_has_a_mebibyte_at_the_most)
 }
 END_TEST
 
+static bool reject_line_breaks(void *context, enum leniency_id id)
+{
+	(void)context;
+	return id != LENIENCY_JSON_LINE_BREAKS;
+}
+
+static const char *const spaced[] = {
+    "\"c2ln bmVk\"", "\"c2ln\\tbmVk\"", "\"c2ln\\nbmVk\"", "\"c2ln\\fbmVk\"", "\"c2ln\\rbmVk\""};
+
+static size_t read_signature_length(void)
+{
+	struct quorum_approval *approval = read_approval();
+	const size_t len = approval->signatures[0].signature.len;
+
+	quorum_approval_free(approval);
+	return len;
+}
+
+START_TEST(strict_mode_discards_a_signature_with_white_space)
+{
+	put_signed();
+	leniency_set_judge((struct leniency_judge){reject_line_breaks, NULL});
+	ck_assert_uint_eq(read_signature_length(), strlen("signed"));
+	edit("\"c2lnbmVk\"", spaced[_i]);
+	ck_assert_uint_eq(read_signature_length(), 0);
+	leniency_set_judge(LENIENCY_NO_JUDGE);
+	ck_assert_uint_eq(read_signature_length(), strlen("signed"));
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("token-file");
@@ -315,6 +346,7 @@ int main(void)
 	tcase_add_test(tests, what_cannot_be_read_is_no_token);
 	tcase_add_loop_test(tests, a_signature_may_come_in_lines, 0, ARRAY_LENGTH(pasted));
 	tcase_add_test(tests, a_token_has_a_mebibyte_at_the_most);
+	tcase_add_loop_test(tests, strict_mode_discards_a_signature_with_white_space, 0, ARRAY_LENGTH(spaced));
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

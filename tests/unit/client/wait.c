@@ -1,6 +1,7 @@
 /* The client waits: for slow HSMs, and for enough of them where the estate lags as the service
  * does. */
 #include "localhsm/fault.h"
+#include "localhsm/key-sdk3.h"
 #include "store/store.h"
 #include "client-fixture.h"
 
@@ -262,6 +263,19 @@ START_TEST(other_errors_are_no_reason_to_wait)
 }
 END_TEST
 
+START_TEST(waiting_for_a_number_of_hsms_can_be_interrupted)
+{
+	make_alice();
+	fault(second.hsm_id, true);
+	look();
+	refuse(key_await_hsms(connection, 2, 1, &err), ERR_TOO_FEW_HSMS, "");
+	machine.is_interrupted = true;
+	refuse(key_await_hsms(connection, 2, 60, &err), ERR_INTERRUPTED, "");
+	succeed(key_await_hsms(connection, 1, 60, &err));
+	ck_assert_uint_eq(machine.slept, 1 * SECONDS);
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("client-wait");
@@ -279,6 +293,7 @@ int main(void)
 	tcase_add_test(tests, who_came_back_meanwhile_takes_part);
 	tcase_add_loop_test(tests, user_who_interrupts_has_the_error, 0, n);
 	tcase_add_loop_test(tests, other_errors_are_no_reason_to_wait, 0, n);
+	tcase_add_test(tests, waiting_for_a_number_of_hsms_can_be_interrupted);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

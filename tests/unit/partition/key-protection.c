@@ -193,6 +193,10 @@ START_TEST(derivation_requires_the_right_key_type)
 	refuse(derive_with_ecdh(&alice, PUBLIC_KEY), ERR_KEY_TYPE_MISMATCH);
 	succeed(derive_with_cmac(&alice, AES_KEY));
 	succeed(derive_with_ecdh(&alice, PRIVATE_KEY));
+
+	hsm.row.mode = CLUSTER_MODE_NON_FIPS;
+	make_ec(&alice, CURVE_ED25519, 300, NULL, derives);
+	refuse(derive_with_ecdh(&alice, 301), ERR_KEY_TYPE_MISMATCH);
 }
 END_TEST
 

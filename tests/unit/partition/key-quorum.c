@@ -186,7 +186,11 @@ START_TEST(a_key_that_comes_from_another_hsm_keeps_the_rule)
 	key.view.manage_quorum = 0;
 	refuse(partition_key_insert(&hsm, &alice, &key, KEY_COPIED_HERE, &err),
 	    ERR_QUORUM_VALUES_BOTH);
+	key.view.manage_quorum = 2;
 	key.view.use_quorum = 0;
+	refuse(partition_key_insert(&hsm, &alice, &key, KEY_COPIED_HERE, &err),
+	    ERR_QUORUM_VALUES_BOTH);
+	key.view.manage_quorum = 0;
 	succeed(partition_key_insert(&hsm, &alice, &key, KEY_COPIED_HERE, &err));
 	key_object_done(&key);
 }

@@ -29,6 +29,8 @@ START_TEST(a_sharee_uses_and_changes_nothing)
 	    ERR_SHARE_ROLE);
 	succeed(share(&alice, key, "bob"));
 	refuse(share(&alice, key, "bob"), ERR_SHARE_TWICE);
+	refuse(partition_key_unshare(&hsm, &alice, key, "bob", ROLE_ADMIN, NULL, &err),
+	    ERR_SHARE_ROLE);
 	object = load(&bob, key);
 	key_object_done(&object);
 	refuse(set_one(&bob, key, "encrypt=true"), ERR_KEY_NOT_OWNER);

@@ -1,4 +1,5 @@
 /* Tests the quorum tokens of Client SDK 3, which an HSM stores until they are used. */
+#include "partition/private.h"
 #include "partition/quorum/held-token.h"
 #include "quorum-fixture.h"
 
@@ -108,6 +109,39 @@ START_TEST(the_role_is_checked_before_the_quorum_value)
 }
 END_TEST
 
+START_TEST(a_user_cannot_delete_the_token_of_another_user)
+{
+	const unsigned id = (unsigned)row.token.id;
+
+	refuse(partition_held_delete(&hsm, &carol, id, &err), ERR_TOKEN_UNKNOWN);
+	succeed(partition_held_delete(&hsm, &carol, 0, &err));
+	succeed(partition_held_delete(&hsm, &admin, id, &err));
+}
+END_TEST
+
+START_TEST(an_admin_token_does_not_approve_the_use_of_a_key)
+{
+	submit_signature("admin", ADMIN_KEY);
+	submit_signature("carol", CAROL_KEY);
+	refuse(partition_held_check(&hsm, &admin, QUORUM_KEY_USAGE, 0, &approval, &err),
+	    ERR_QUORUM_FAILED);
+}
+END_TEST
+
+START_TEST(a_full_table_has_room_only_after_its_oldest_token_expires)
+{
+	struct held_token_row copy = row;
+
+	for (size_t i = 1; i < TOKENS_MAX; i++) {
+		copy.token.id = 10000 + (int64_t)i;
+		succeed(store_held_token_put(store, hsm.row.id, &copy, &err));
+	}
+	refuse(partition_held_get(&hsm, &admin, &row, &err), ERR_QUORUM_TOKEN_LIMIT);
+	set_date(fixed.now / 1000000 + 3600);
+	succeed(partition_held_get(&hsm, &admin, &row, &err));
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("partition-quorum-held-token");
@@ -119,6 +153,9 @@ int main(void)
 	tcase_add_test(tests, a_token_is_valid_only_for_its_user_and_service);
 	tcase_add_test(tests, approving_a_token_checks_the_permission_again);
 	tcase_add_test(tests, the_role_is_checked_before_the_quorum_value);
+	tcase_add_test(tests, a_user_cannot_delete_the_token_of_another_user);
+	tcase_add_test(tests, an_admin_token_does_not_approve_the_use_of_a_key);
+	tcase_add_test(tests, a_full_table_has_room_only_after_its_oldest_token_expires);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

@@ -197,6 +197,24 @@ START_TEST(an_hsm_that_is_full_takes_nobody)
 }
 END_TEST
 
+START_TEST(copies_of_a_user_are_inconsistent_if_any_attribute_differs)
+{
+	const struct user_copy carol_copy = extract("carol", ROLE_ADMIN);
+	struct user_copy copies[5];
+
+	for (size_t i = 0; i < ARRAY_LENGTH(copies); i++)
+		copies[i] = carol_copy;
+	ck_assert(partition_user_consistent(&carol_copy, &copies[0]));
+	copies[0].row.role = ROLE_CRYPTO_USER;
+	copies[1].row.mfa = true;
+	copies[2].row.quorum = false;
+	copies[3].row.public_key_len--;
+	copies[4].row.public_key[100] ^= 1;
+	for (size_t i = 0; i < ARRAY_LENGTH(copies); i++)
+		ck_assert_msg(!partition_user_consistent(&carol_copy, &copies[i]), "copy %zu", i);
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("partition-user-copy");
@@ -213,6 +231,7 @@ int main(void)
 	tcase_add_test(tests, who_is_there_is_told_to_be_locked);
 	tcase_add_test(tests, where_a_quorum_makes_users_a_copy_makes_none);
 	tcase_add_test(tests, an_hsm_that_is_full_takes_nobody);
+	tcase_add_test(tests, copies_of_a_user_are_inconsistent_if_any_attribute_differs);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

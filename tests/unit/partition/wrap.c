@@ -508,6 +508,23 @@ START_TEST(a_wrap_that_finds_no_memory_leaves_nothing)
 }
 END_TEST
 
+START_TEST(aes_cbc_only_unwraps_and_only_whole_blocks)
+{
+	struct wrapped_key wrapped = WRAPPED_KEY_INIT;
+	struct secret material;
+
+	make_secret(&alice, KEY_AES, 32, AES_KEY, does_both);
+	make_secret(&alice, KEY_AES, 16, PAYLOAD, NULL);
+	refuse(try_wrap(&alice, WRAP_AES_CBC, PAYLOAD, AES_KEY), ERR_CRYPTO);
+	bytes_append_text(&wrapped.data, "0123456789abcdef");
+	succeed(unwrap(&alice, WRAP_AES_CBC, AES_KEY, KEY_AES, KEY_CLASS_SECRET, &wrapped, &material));
+	secret_done(&material);
+	bytes_append_text(&wrapped.data, "01234567");
+	refuse(unwrap(&alice, WRAP_AES_CBC, AES_KEY, KEY_AES, KEY_CLASS_SECRET, &wrapped, &material), ERR_UNWRAP_FAILED);
+	wrapped_key_done(&wrapped);
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("partition-wrap");
@@ -528,6 +545,7 @@ int main(void)
 	tcase_add_test(tcase, rsa_pkcs_left_fips_mode_with_2023);
 	tcase_add_test(tcase, the_order_of_checks);
 	tcase_add_test(tcase, no_walk_gets_at_what_must_not_leave);
+	tcase_add_test(tcase, aes_cbc_only_unwraps_and_only_whole_blocks);
 	suite_add_tcase(suite, tcase);
 	return unit_run(suite);
 }
