@@ -274,6 +274,25 @@ class MechanismTest(unittest.TestCase):
         self.refuses(ck.MECHANISM_PARAM_INVALID, self.session.run, "Encrypt", Mechanism(0x1082, bytes(15)), key,
                      bytes(16))
 
+    def test_decryption_needs_room_only_for_the_plaintext(self):
+        def decrypt(data, size):
+            out, length = buffer(bytes(size)), ck.ULONG(size)
+            code = self.session.ask("C_Decrypt", buffer(data), len(data), out, ctypes.byref(length))
+            return code, out.raw[:length.value] if code == ck.OK else length.value
+
+        secret, padded = self.aes(), Mechanism(0x1085, bytes(16))
+        for mechanism, (public, private) in (padded, (secret, secret)), (Mechanism(OAEP, oaep("sha256")),
+                                                                         self.rsa_pair()):
+            made = self.session.run("Encrypt", mechanism, public, MESSAGE)
+            self.session.call("C_DecryptInit", ctypes.byref(mechanism), private)
+            self.assertEqual((ck.BUFFER_TOO_SMALL, len(MESSAGE)), decrypt(made, len(MESSAGE) - 1))
+            self.assertEqual((ck.OK, MESSAGE), decrypt(made, len(MESSAGE)))
+            self.assertEqual(ck.OPERATION_NOT_INITIALIZED, decrypt(made, len(MESSAGE))[0])
+        unpadded = self.session.run("Encrypt", Mechanism(0x1082, bytes(16)), secret, bytes(32))
+        self.session.call("C_DecryptInit", ctypes.byref(padded), secret)
+        self.assertEqual([ck.ENCRYPTED_DATA_INVALID, ck.OPERATION_NOT_INITIALIZED],
+                         [decrypt(unpadded, 1)[0] for _ in range(2)])
+
     def test_gcm(self):
         key = self.aes()
         for tag_bits, aad in ((128, b""), (96, b"beside")):

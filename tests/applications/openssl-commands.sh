@@ -64,6 +64,8 @@ else
 	same symbols OSSL_provider_init "$exported"
 	says 'name: AWS CloudHSM OpenSSL Provider' hsm list -providers
 	same 'active providers' 2 "$(grep -c 'status: active' said)"
+	hsm list -providers -verbose >said
+	same 'providers that describe their parameters' 2 "$(grep -c 'buildinfo: ' said)"
 	LOCALHSM_HOME=$lab/none fails_with 'localhsm up' signs rsa
 fi
 fails_with 'Error signing' openssl dgst -sign rsa.key -out sig data
@@ -88,6 +90,18 @@ for name in rsa ec; do
 	cp $name.pub pkcs8.pub
 	signs pkcs8
 done
+
+step 'a reference file also verifies signatures'
+openssl dgst -sha256 -binary -out hash data
+openssl dgst -sha256 -binary -out other hash
+for name in ec rsa; do
+	hsm pkeyutl -sign -inkey $name.key -pkeyopt digest:sha256 -in hash -out sig
+	openssl dgst -verify $name.pub -sha256 -signature sig data
+	verification=(hsm pkeyutl -verify -inkey "$name.key" -pkeyopt digest:sha256 -sigfile sig)
+	says 'Signature Verified Successfully' "${verification[@]}" -in hash
+	fails_with 'Signature Verification Failure' "${verification[@]}" -in other
+done
+hsm pkeyutl -verifyrecover -inkey rsa.key -pkeyopt digest:sha256 -in sig | cmp - hash
 
 step 'curves'
 for curve in secp384r1 $good_curve $bad_curve; do
@@ -218,6 +232,12 @@ if [ -n "${LOCALHSM_TEST_ENGINE-}" ]; then
 	OPENSSL_ENGINES=$PWD/engines hsm req -engine cloudhsm -new -x509 -key second.key -subj /CN=both -out both.crt
 	openssl verify -check_ss_sig -CAfile both.crt both.crt
 fi
+
+step 'each operation lists its parameters'
+for kind in key-managers {signature,asymcipher,key-exchange}-algorithms; do
+	says '@ cloudhsm' hsm list "-$kind" -verbose
+	grep -A 2 '@ cloudhsm' said | grep parameters >/dev/null || fail "$(cat said)"
+done
 
 step 'the advice about parameters'
 fails_with 'Use the same hash function for the message and for MGF1' \

@@ -8,6 +8,7 @@
  */
 #include <openssl/err.h>
 #include <openssl/pem.h>
+#include <openssl/provider.h>
 #include <openssl/rsa.h>
 #include <pthread.h>
 #include <stdbool.h>
@@ -24,13 +25,12 @@ static EVP_PKEY *private_key, *public_key;
 static _Atomic bool has_failed;
 static const unsigned char premaster[48] = {3, 3, 1, 2, 3};
 
-static bool signs(void)
+static bool signs(EVP_PKEY *key)
 {
 	EVP_MD_CTX *context = EVP_MD_CTX_new();
 	unsigned char signature[BLOCK_MAX];
 	size_t len = sizeof(signature);
-	bool ok = context &&
-		  EVP_DigestSignInit(context, NULL, EVP_sha256(), NULL, private_key) == 1 &&
+	bool ok = context && EVP_DigestSignInit(context, NULL, EVP_sha256(), NULL, key) == 1 &&
 		  EVP_DigestSign(context, signature, &len, premaster, sizeof(premaster)) == 1 &&
 		  EVP_MD_CTX_reset(context) &&
 		  EVP_DigestVerifyInit(context, NULL, EVP_sha256(), NULL, public_key) == 1 &&
@@ -63,12 +63,49 @@ static bool exchanges(unsigned version)
 	return ok && (memcmp(secret, premaster, sizeof(secret)) == 0) == (version == TLS_1_2);
 }
 
+/* Returns true if a copy of a decryption context has the same padding, and still uses the HSM. */
+static bool copied_context_decrypts(void)
+{
+	EVP_PKEY_CTX *sender = EVP_PKEY_CTX_new(public_key, NULL);
+	EVP_PKEY_CTX *receiver = EVP_PKEY_CTX_new(private_key, NULL), *copy = NULL;
+	unsigned char block[BLOCK_MAX], plain[BLOCK_MAX];
+	size_t len = sizeof(block), plain_len = sizeof(plain);
+	int padding = 0;
+	bool ok = EVP_PKEY_encrypt_init(sender) == 1 &&
+		  EVP_PKEY_CTX_set_rsa_padding(sender, RSA_PKCS1_OAEP_PADDING) == 1 &&
+		  EVP_PKEY_encrypt(sender, block, &len, premaster, sizeof(premaster)) == 1 &&
+		  EVP_PKEY_decrypt_init(receiver) == 1 &&
+		  EVP_PKEY_CTX_set_rsa_padding(receiver, RSA_PKCS1_OAEP_PADDING) == 1;
+
+	if (ok)
+		copy = EVP_PKEY_CTX_dup(receiver);
+	EVP_PKEY_CTX_free(receiver);
+	ok = copy && EVP_PKEY_CTX_get_rsa_padding(copy, &padding) > 0 &&
+	     padding == RSA_PKCS1_OAEP_PADDING &&
+	     EVP_PKEY_decrypt(copy, plain, &plain_len, block, len) == 1;
+	EVP_PKEY_CTX_free(sender);
+	EVP_PKEY_CTX_free(copy);
+	return ok && plain_len == sizeof(premaster) && memcmp(plain, premaster, plain_len) == 0;
+}
+
+static void use_copies(void)
+{
+	EVP_PKEY *copy = EVP_PKEY_dup(private_key);
+
+	if (!copy || !signs(copy) || (EVP_PKEY_is_a(copy, "RSA") && !copied_context_decrypts())) {
+		(void)fputs("signers: a copy of the key or of its context doesn't work\n", stderr);
+		ERR_print_errors_fp(stderr);
+		has_failed = true;
+	}
+	EVP_PKEY_free(copy);
+}
+
 static void *work(void *nothing)
 {
 	bool ok = true;
 
 	for (int i = 0; ok && i < ROUNDS; i++)
-		ok = signs();
+		ok = signs(private_key);
 	if (ok && EVP_PKEY_is_a(private_key, "RSA"))
 		ok = exchanges(TLS_1_2) && exchanges(TLS_1_2 - 1);
 	if (!ok || ERR_peek_error() != 0) {
@@ -135,6 +172,9 @@ int main(int argc, char **argv)
 	while (wait(&status) > 0)
 		has_failed = has_failed || status != 0;
 	work(NULL);
+	/* OpenSSL can't copy an RSA key while an engine is loaded. */
+	if (OSSL_PROVIDER_available(NULL, "cloudhsm"))
+		use_copies();
 	EVP_PKEY_free(private_key);
 	EVP_PKEY_free(public_key);
 	return has_failed;

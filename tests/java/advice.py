@@ -60,6 +60,15 @@ class Advice(JavaTest):
         properties = re.findall(r"start Java with (\S+=true)", self.summary(self.program(memory, "NeedsOptions")))
         self.assert_works(self.program(memory, *properties, "NeedsOptions"))
 
+    def test_drill_gives_java_advice_and_names_the_untested_methods(self):
+        self.start("hsm2m")
+        done = self.estate.run("localhsm", "drill", "--only", "sign:1:unreachable", "--", *self.words("Drilled"),
+                               env=USER, timeout=500)
+        self.assertEqual((1, [("stuck", "no-recovery")]),
+                         (done.status, [(each["verdict"], each["reason"]) for each in done.data["trials"]]), done)
+        self.assertIn("catch (Exception e)", done.data["findings"][0]["example"])
+        self.assertEqual(["Destroyable.destroy", "SecureRandom.nextBytes"], done.data["untested-requests"])
+
     def test_tls_with_an_ec_key(self):
         self.start("hsm2m")
         line, = examples("TLS with an EC key")

@@ -10,8 +10,8 @@ endif
 
 sources = []
 foreach name : ['Advice', 'Advised', 'AesWrapping', 'Blocks', 'Closing', 'Clusters', 'Codes', 'Controlled',
-    'Derivation', 'Ecdsa', 'EcTls', 'Edwards', 'Extraction', 'FirstInList', 'Gcm', 'Generation', 'Idle', 'KeyStores',
-    'Life', 'Load', 'Logins', 'Mistakes', 'Mldsa', 'NeedsOptions', 'Program', 'Quorum', 'Released', 'Risks',
+    'Derivation', 'Drilled', 'Ecdsa', 'EcTls', 'Edwards', 'Extraction', 'FirstInList', 'Gcm', 'Generation', 'Idle',
+    'KeyStores', 'Life', 'Load', 'Logins', 'Mistakes', 'Mldsa', 'NeedsOptions', 'Program', 'Quorum', 'Released', 'Risks',
     'Rsa', 'RsaWrapping', 'Shared', 'Tls', 'Unapproved']
   sources += files('src' / name + '.java')
 endforeach

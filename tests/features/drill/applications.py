@@ -112,6 +112,17 @@ class ApplicationTest(DrillCase):
         self.assertEqual("ignored-error", self.trial(sign + " | tee log", "sign:1:throttled", status=1)["reason"])
         self.assertEqual("same", self.trial(f"{sign} || {sign}", "sign:1:throttled")["verdict"])
 
+    def test_script_that_ignores_a_failed_verification_fails(self):
+        self.estate.ask("key", "generate-asymmetric-pair", "ec", "--curve", "secp256r1", "--public-label", "verifier",
+                        "--private-label", "signer", "--public-attributes", "verify=true", "--private-attributes",
+                        "sign=true", as_user=ALICE)
+        options = "--hash-function sha256 --data eA== --key-filter"
+        signature = self.estate.ask("crypto", "sign", "ecdsa", *options.split(), "attr.label=signer",
+                                    as_user=ALICE)["signature"]
+        verify = f"alice crypto verify ecdsa --signature {signature} {options} attr.label=verifier"
+        self.assertEqual("ignored-error", self.trial(verify + " | tee log", "verify:1:throttled", status=1)["reason"])
+        self.assertEqual("same", self.trial(f"{verify} || {verify}", "verify:1:throttled")["verdict"])
+
     def test_report_names_the_process_and_repeats_the_options(self):
         text = " ".join(self.run_application(NEVER_RECOVERS, "--only", OUTAGE, "--output", "text").stdout.split())
         self.assertRegex(text, r"python3\S* never worked again\. Its last 9 calls failed, and the last error was "
