@@ -11,8 +11,8 @@ endif
 sources = []
 foreach name : ['Advice', 'Advised', 'AesWrapping', 'Blocks', 'Closing', 'Clusters', 'Codes', 'Controlled',
     'Derivation', 'Drilled', 'Ecdsa', 'EcTls', 'Edwards', 'Extraction', 'FirstInList', 'Gcm', 'Generation', 'Idle',
-    'KeyStores', 'Life', 'Load', 'Logins', 'Mistakes', 'Mldsa', 'NeedsOptions', 'Program', 'Quorum', 'Released', 'Risks',
-    'Rsa', 'RsaWrapping', 'Shared', 'Tls', 'Unapproved']
+    'KeyStores', 'Life', 'Load', 'Logins', 'Mistakes', 'Mldsa', 'NeedsOptions', 'Program', 'Quorum', 'Released',
+    'Risks', 'Rsa', 'RsaWrapping', 'Shared', 'Tls', 'Unapproved']
   sources += files('src' / name + '.java')
 endforeach
 class_path = ':'.join([jce[0].full_path()] + bouncy_castle)
