@@ -7,7 +7,7 @@ unit_tests = {
     'names', 'plural', 'pool', 'quoted', 'scratch', 'secret', 'utf8', 'visible', 'wrap'],
   'cli': ['complete', 'faults', 'help', 'man', 'parse', 'reply', 'tokenise'],
   'client': ['change', 'client', 'crypto', 'gather', 'handle', 'key', 'key-rejections', 'key-replicate', 'mtls',
-    'quorum', 'token-file', 'token-proof', 'topology', 'user-replicate', 'wait'],
+    'quorum', 'sdk3-input', 'token-file', 'token-proof', 'topology', 'use-cache', 'user-replicate', 'wait'],
   'config': ['client-log', 'config'],
   'crypto': ['crypto', 'key', 'key-file', 'memory', 'ml-dsa', 'mtls', 'pem', 'pkcs8', 'point', 'reference', 'sign',
     'sign-data', 'sign-ecdsa', 'sign-ed25519', 'sign-rsa', 'wrap-aes', 'wrap-rsa', 'x509'],

@@ -316,90 +316,6 @@ START_TEST(mfa_needs_a_signature_only_for_each_hsm_that_sent_a_challenge)
 }
 END_TEST
 
-/* Reads a Client SDK 3 approval file whose only approver has the given signature file. */
-static int read_approval(const char *signature_path)
-{
-	struct quorum_approval *approval = NULL;
-	struct bytes text = BYTES_INIT;
-	int rc;
-
-	bytes_append_format(&text,
-	    "Token File Path = %s/data;\nNumber of Approvals = 1;\nApprover Type = 2;\n"
-	    "Approver Name = admin;\nApproval File = %s;\n",
-	    client_dir, signature_path);
-	write_file("approval", bytes_text(&text), text.len);
-	rc = approval_file_read(path_of("approval"), &approval, &err);
-	quorum_approval_free(approval);
-	bytes_done(&text);
-	return rc;
-}
-
-START_TEST(an_approval_file_must_name_each_signature_file)
-{
-	write_file("data", "data", 4);
-	succeed(read_approval(path_of("data")));
-	refuse(read_approval(""), ERR_APPROVAL_FILE, "'Approval File' needs a value");
-}
-END_TEST
-
-/* Reads a Client SDK 3 MFA file that has the given public key, and frees the key. */
-static int read_authdata(struct bytes spki)
-{
-	struct bytes text = BYTES_INIT;
-	struct authdata *authdata = NULL;
-	int rc;
-
-	bytes_append_text(
-	    &text, "{\"Version\": \"1.0\", \"PublicKey\": \"-----BEGIN PUBLIC KEY-----\\n");
-	bytes_append_base64(&text, spki.data, spki.len);
-	bytes_append_format(&text,
-	    "\\n-----END PUBLIC KEY-----\\n\", \"Data\": [{\"Digest\": \"%043d=\","
-	    " \"Signature\": \"AAAA\"}]}",
-	    0);
-	write_file("authdata", bytes_text(&text), text.len);
-	rc = authdata_read(path_of("authdata"), true, &authdata, &err);
-	authdata_free(authdata);
-	bytes_done(&text);
-	bytes_done(&spki);
-	return rc;
-}
-
-START_TEST(an_mfa_file_must_have_an_rsa_key)
-{
-	struct secret private_key = SECRET_INIT;
-	struct bytes spki = BYTES_INIT;
-
-	succeed(crypto_generate(EC_SPEC(CURVE_SECP256R1), &private_key, &spki, &err));
-	secret_done(&private_key);
-	refuse(read_authdata(spki), ERR_PUBLIC_KEY_KIND, "RSA");
-	succeed(read_authdata(public_key(ADMIN_KEY)));
-}
-END_TEST
-
-#define AUTHDATA(signature)                                                                        \
-	"{\"Version\": \"1.0\", \"Data\": [{\"Digest\": "                                          \
-	"\"0000000000000000000000000000000000000000000=\", \"Signature\": \"" signature "\"}]}"
-
-static const struct {
-	const char *text, *reason;
-} invalid_authdata[] = {
-    {AUTHDATA("AAAA"), "it has no PublicKey"},
-    {AUTHDATA("****"), "each Digest needs a Signature in base64"},
-    {"[]", "the file and each entry of Data must be objects"},
-    {"{", "line 1"},
-};
-
-START_TEST(an_invalid_mfa_file_is_rejected_with_the_reason)
-{
-	struct authdata *authdata = NULL;
-
-	write_file("authdata", invalid_authdata[_i].text, strlen(invalid_authdata[_i].text));
-	refuse(authdata_read(path_of("authdata"), true, &authdata, &err), ERR_AUTHDATA,
-	    invalid_authdata[_i].reason);
-	ck_assert_ptr_null(authdata);
-}
-END_TEST
-
 START_TEST(a_certificate_that_the_cluster_lacks_cannot_be_read)
 {
 	struct store *store = estate_store(estate);
@@ -590,10 +506,6 @@ int main(void)
 	tcase_add_test(tests, a_user_who_differs_between_hsms_is_not_replicated);
 	tcase_add_test(tests, a_login_that_the_hsm_has_dropped_is_not_used);
 	tcase_add_test(tests, mfa_needs_a_signature_only_for_each_hsm_that_sent_a_challenge);
-	tcase_add_test(tests, an_approval_file_must_name_each_signature_file);
-	tcase_add_test(tests, an_mfa_file_must_have_an_rsa_key);
-	tcase_add_loop_test(tests, an_invalid_mfa_file_is_rejected_with_the_reason, 0,
-	    ARRAY_LENGTH(invalid_authdata));
 	tcase_add_test(tests, a_certificate_that_the_cluster_lacks_cannot_be_read);
 	tcase_add_test(tests, a_request_needs_a_login_on_at_least_one_hsm);
 	tcase_add_loop_test(
