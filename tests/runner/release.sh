@@ -66,7 +66,7 @@ run_coverage() (
 # report_coverage DIRECTORY: lists the lines that didn't run in DIRECTORY/lines.txt, and prints a table by directory.
 report_coverage() (
 	cd "$root" || return
-	# A process that exits while another thread is running can leave a negative count, which is a parse error for gcovr.
+	# gcov reports a negative count for a few branches, and gcovr treats such a count as a parse error.
 	gcovr --gcov-ignore-parse-errors -j "$jobs" --filter '(src|cli|commands|libraries)/' --txt "$1/lines.txt" \
 		--json-summary "$1/summary.json" "$1" &&
 		jq --raw-output --from-file tests/runner/coverage-table.jq "$1/summary.json"
