@@ -190,6 +190,8 @@ class PageTest(lab.LabTest):
         self.assertEqual(served.status, 200)
         self.assertEqual([*map(served.getheader, ["Cache-Control", "Referrer-Policy", "X-Frame-Options"])],
                          ["no-store", "no-referrer", "DENY"])
+        self.assertRegex(served.getheader("Content-Security-Policy"),
+                         r"^default-src 'none';.* script-src 'nonce-[0-9a-f-]{36}';")
         sts = get(f"{self.server.endpoint}/?Action=GetCallerIdentity&X-Amz-Credential=test/20260101/us-east-1/sts/")
         self.assertIn("<Account>", sts.text)
         self.browser.open(self.server.endpoint)
