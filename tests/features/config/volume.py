@@ -111,8 +111,8 @@ class VolumeTest(LabTest):
             with self.subTest(damage):
                 self.container(OWNER, "data", damage)
                 words = self.sudo_arguments(user, self.repair(user, "owned by another user"))
-                # Like sudo, reset the environment.
-                self.container("0:0", "hsm", shlex.join(["env", "PATH=/usr/bin", *words]),
+                # Like sudo, reset the environment, so that localhsm is not in PATH.
+                self.container("0:0", "hsm", shlex.join(["env", "PATH=/nonexistent", *words]),
                                LOCALHSM_HOME=None, LOCALHSM_CLIENT=None)
                 for each in user, STRANGER, OWNER:
                     self.container(each, "hsm", f"{CHANGE}; localhsm doctor")
