@@ -97,6 +97,24 @@ static uint64_t created_after(const struct inventory *cluster, int64_t time)
 }
 
 /*
+ * Returns true if an audit event can't have caused the current differences between a key's copies,
+ * because the event changed only attributes, or only shared users, and those are now identical.
+ */
+static bool is_settled(const struct audit_row *row, const struct spread *spread)
+{
+	const struct key_variance *variance = spread->variance;
+	bool shares_differ = false;
+
+	if (!variance)
+		return false;
+	for (size_t i = 0; i < variance->n_shares; i++)
+		shares_differ |= variance->shares[i].shared_on != spread->held_by;
+	if (row->opcode == AUDIT_SHARE_OBJECT)
+		return !shares_differ && variance->attributes != 0;
+	return shares_differ && variance->attributes == 0;
+}
+
+/*
  * Determines which HSMs have an up-to-date copy of a user or key, and stores the result in
  * 'spread'. 'rows' contains the audit log events for that user or key, newest first.
  *
@@ -105,15 +123,22 @@ static uint64_t created_after(const struct inventory *cluster, int64_t time)
  *
  * An HSM that was created after a change is assumed to have the change, although its log doesn't
  * show it. When there is a choice, the result prefers HSMs whose logs do show the change.
+ *
+ * Two kinds of change don't count in 'n_missed', because they might not explain a difference. One
+ * is a change that a later change on every HSM might have overwritten. The other is sharing or
+ * unsharing a key, which an HSM also omits from its log if it already has that change.
  */
 static void find_newest(const struct inventory *cluster, const struct audit_row *rows, size_t count,
     struct spread *spread)
 {
 	uint64_t candidates = spread->held_by, preferred = 0, logged_by = 0;
+	bool may_be_overwritten = false;
 
 	for (size_t i = 0; i < count && !spread->has_diverged; i++) {
 		uint64_t reached;
 
+		if (is_settled(&rows[i], spread))
+			continue;
 		logged_by |= hsm_of(cluster, &rows[i]);
 		if (i + 1 < count && rows[i + 1].at == rows[i].at)
 			continue;
@@ -121,8 +146,10 @@ static void find_newest(const struct inventory *cluster, const struct audit_row 
 		spread->has_diverged = reached != 0 && !(reached & candidates);
 		if ((reached & candidates) && reached != spread->held_by) {
 			candidates &= reached;
-			spread->n_missed++;
+			if (!may_be_overwritten && rows[i].opcode != AUDIT_SHARE_OBJECT)
+				spread->n_missed++;
 		}
+		may_be_overwritten |= reached == spread->held_by;
 		if (!(preferred & candidates) && !spread->has_diverged)
 			preferred = logged_by;
 		logged_by = 0;

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Tests each rule of 'localhsm check': what triggers it, what almost triggers it, and that its advice works."""
 
+import contextlib
 import json
 import os
 import pathlib
@@ -20,6 +21,8 @@ from terminal import Terminal
 RULES = re.findall(r'(?m)^RULE\(\w+, \w+, "([a-z-]+)"', advice.read("include/lab/check-rules.def"))
 SET_QUORUM = "quorum token-sign set-quorum-value --service {} --value {}"
 ENFORCE = "cluster mtls set-enforcement --level cluster"
+SET_DERIVE = "set-attribute --name derive --value true"
+SHARE = "share --username {} --role crypto-user"
 SECOND_ANCHOR = "cluster mtls register-trust-anchor --path second.crt"
 PEOPLE = [{**lists.user("admin", "admin"), "quorum": []}, {**lists.user("alice", "crypto-user"), "quorum": []}]
 KEY_STORE = f"""set -e
@@ -560,6 +563,46 @@ class Rules(Case):
             with Away(self.estate, away):
                 self.do("alice", f"key set-attribute --filter attr.label=key --name {name} --value true")
         self.waits("inconsistent-key", "warning", says="which copy of the key is correct")
+
+    def change_key(self, away, *changes):
+        """Applies 'key' subcommands to the key that is labeled 'key', while the HSM 'away' is unreachable."""
+        with Away(self.estate, away) if away else contextlib.nullcontext():
+            self.do("alice", *(f"key {change} --filter attr.label=key" for change in changes))
+
+    def start_with_key(self):
+        self.on("hsm2m").run("configure-cli", "--disable-key-availability-check", check=True)
+        self.do("alice", f"{AES} key")
+        return hsms(self.estate)
+
+    def test_half_finished_repair_of_a_key_is_not_undone(self):
+        _, away = self.start_with_key()
+        self.change_key(away, SET_DERIVE, SHARE.format("bob"))
+        self.change_key(None, SHARE.format("bob"))
+        finding = self.finds("inconsistent-key", "warning")
+        self.assertIn("--name derive --value true", finding["command"])
+        self.repair(finding)
+
+    def test_half_finished_repair_does_not_undo_the_other_share(self):
+        _, away = self.start_with_key()
+        self.do("admin", f"user create --username carol --role crypto-user --password {PASSWORD}")
+        self.change_key(away, SHARE.format("bob"), SHARE.format("carol"))
+        self.change_key(None, SHARE.format("bob"))
+        self.waits("inconsistent-key", "warning", says="which copy of the key is correct")
+
+    def test_overwritten_changes_to_a_key_do_not_make_a_copy_the_model(self):
+        first, second = self.start_with_key()
+        self.change_key(first, SET_DERIVE)
+        self.change_key(second, "set-attribute --name id --value 0x01", "set-attribute --name id --value 0x02")
+        self.waits("inconsistent-key", "warning", says="which copy of the key is correct")
+        self.change_key(None, "set-attribute --name id --value 0x02")
+        self.waits("inconsistent-key", "warning", says="which copy of the key is correct")
+
+    def test_the_later_of_two_changes_to_one_attribute_wins(self):
+        for away, value in zip(self.start_with_key(), ("0x01", "0x02")):
+            self.change_key(away, f"set-attribute --name id --value {value}")
+        finding = self.finds("inconsistent-key", "warning")
+        self.assertIn("--name id --value 0x02", finding["command"])
+        self.repair(finding)
 
     def test_key_unusable(self):
         self.on("hsm2m")
