@@ -124,15 +124,16 @@ static bool is_settled(const struct audit_row *row, const struct spread *spread)
  * An HSM that was created after a change is assumed to have the change, although its log doesn't
  * show it. When there is a choice, the result prefers HSMs whose logs do show the change.
  *
- * Two kinds of change don't count in 'n_missed', because they might not explain a difference. One
- * is a change that a later change on every HSM might have overwritten. The other is sharing or
- * unsharing a key, which an HSM also omits from its log if it already has that change.
+ * A change doesn't count in 'n_missed' if a later change on every HSM might have overwritten it.
+ * If the HSMs diverged after their last common change, only a single change of an attribute counts.
+ * Several changes might be to the same attribute. A share might be the repetition of one that the
+ * other HSMs already have, because they don't log it again.
  */
 static void find_newest(const struct inventory *cluster, const struct audit_row *rows, size_t count,
     struct spread *spread)
 {
 	uint64_t candidates = spread->held_by, preferred = 0, logged_by = 0;
-	bool may_be_overwritten = false;
+	bool may_be_overwritten = false, has_share = false;
 
 	for (size_t i = 0; i < count && !spread->has_diverged; i++) {
 		uint64_t reached;
@@ -146,14 +147,16 @@ static void find_newest(const struct inventory *cluster, const struct audit_row 
 		spread->has_diverged = reached != 0 && !(reached & candidates);
 		if ((reached & candidates) && reached != spread->held_by) {
 			candidates &= reached;
-			if (!may_be_overwritten && rows[i].opcode != AUDIT_SHARE_OBJECT)
-				spread->n_missed++;
+			spread->n_missed += !may_be_overwritten;
+			has_share |= rows[i].opcode == AUDIT_SHARE_OBJECT;
 		}
 		may_be_overwritten |= reached == spread->held_by;
 		if (!(preferred & candidates) && !spread->has_diverged)
 			preferred = logged_by;
 		logged_by = 0;
 	}
+	if (spread->has_diverged && !may_be_overwritten && (has_share || spread->n_missed > 1))
+		spread->n_missed = 0;
 	if (candidates & preferred)
 		candidates &= preferred;
 	spread->newest_on = candidates == spread->held_by ? 0 : candidates;

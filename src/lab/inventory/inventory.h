@@ -85,8 +85,8 @@ struct spread {
 	 */
 	bool has_diverged;
 	/*
-	 * Number of recent changes to the user or key that the most up-to-date HSMs received, but
-	 * that at least one other HSM missed. Changes to a key's shared users aren't counted.
+	 * Number of differences that can be explained by changes that the most up-to-date HSMs
+	 * received, but that at least one other HSM missed.
 	 */
 	unsigned n_missed;
 	/* Bit mask of the HSMs that have the latest version of the user or key, or 0 if unknown. */

@@ -288,13 +288,13 @@ static bool can_make_consistent(
 	    count_shares(spread, model, true) + count_shares(spread, model, false);
 	const size_t choices = shares + count_attributes(attributes & ~(ENDS_FALSE | ENDS_TRUE));
 	/*
-	 * If 'model' has also missed a change, copying its values might undo that change. The audit
-	 * logs don't say which attribute was changed, so the copy on 'model' is known to be correct
-	 * only if there is a single difference, and a single later change that explains it.
+	 * Determine whether even the most up-to-date HSM ('model') has missed a change to the key.
+	 * 'n_missed' is the number of changes that the other HSMs missed. If there are more
+	 * differences between the HSMs than those changes explain, 'model' must have missed a
+	 * change too.
 	 */
 	const bool is_model_behind =
-	    spread->has_diverged &&
-	    (shares + count_attributes(attributes) > 1 || spread->n_missed != 1);
+	    spread->has_diverged && shares + count_attributes(attributes) > spread->n_missed;
 	const char *user = find_missing_user(checker->cluster, key, spread->held_by);
 
 	if (user)
