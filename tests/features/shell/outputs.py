@@ -91,7 +91,7 @@ class OutputTest(LabTest):
 
     def test_a_limit_on_the_size_of_files(self):
         # In a coverage build, the limit would also damage the files of counters, and cause error messages.
-        no_counters = "export GCOV_PREFIX=/dev/null GCOV_ERROR_FILE=/dev/null"
+        no_counters = "export GCOV_PREFIX=$PWD/counters GCOV_ERROR_FILE=/dev/null"
         for blocks in (0, 1, 40):
             with self.subTest(blocks=blocks):
                 result = self.shell(f"{no_counters}; ulimit -f {blocks}; cloudhsm-cli key generate-symmetric aes "
