@@ -557,11 +557,8 @@ class Rules(Case):
             self.repair(self.finds("inconsistent-key", "warning", label))
 
     def test_inconsistent_key_when_each_hsm_missed_a_different_change(self):
-        self.on("hsm2m").run("configure-cli", "--disable-key-availability-check", check=True)
-        self.do("alice", f"{AES} key")
-        for away, name in zip(hsms(self.estate), ("encrypt", "derive")):
-            with Away(self.estate, away):
-                self.do("alice", f"key set-attribute --filter attr.label=key --name {name} --value true")
+        for away, name in zip(self.start_with_key(), ("encrypt", "derive")):
+            self.change_key(away, f"set-attribute --name {name} --value true")
         self.waits("inconsistent-key", "warning", says="which copy of the key is correct")
 
     def change_key(self, away, *changes):

@@ -68,7 +68,7 @@ BROKEN = {
     "outage": ("hsm2m", 'localhsm fault set --kind unreachable --cluster-id "$ID"', "cli", "'unreachable' fault", KEY),
     "configured_away": ("hsm2m", f"configure-cli -a {ADDRESS} --disable-key-availability-check; {UNREACHABLE}", "cli",
                         "every configured HSM", KEY),
-    "one_away": ("hsm2m", 'localhsm fault set --kind unreachable --hsm-id "$HSM1"', "cli", "availability check", KEY),
+    "one_away": ("hsm2m", UNREACHABLE, "cli", "availability check", KEY),
     "one_hsm": ("hsm2m", 'delete_hsm "$HSM1"', "cli", "availability check", KEY),
     "no_hsm": ("hsm2m", 'configure-cli --disable-key-availability-check; delete_hsm "$HSM1"; delete_hsm "$HSM2"',
                "cli", "no active HSM", KEY),
