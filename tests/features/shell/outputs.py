@@ -90,7 +90,8 @@ class OutputTest(LabTest):
         self.assertIn("unrecognized subcommand 'a'", result.stderr)
 
     def test_a_limit_on_the_size_of_files(self):
-        # In a coverage build, the limit would also damage the files of counters, and cause error messages.
+        # A coverage build writes gcov's data files at exit, and the size limit makes those writes fail. Redirect
+        # those files and gcov's error messages, so that neither the coverage data nor standard error is affected.
         no_counters = "export GCOV_PREFIX=$PWD/counters GCOV_ERROR_FILE=/dev/null"
         for blocks in (0, 1, 40):
             with self.subTest(blocks=blocks):

@@ -368,7 +368,10 @@ static bool allow_all(void *context, enum leniency_id id)
 	return true;
 }
 
-/* Selects a guess's alternative, which has an effect only if strict mode is checked. */
+/*
+ * Makes localhsm behave as if 'guess' were wrong. That takes effect only while a leniency judge is
+ * installed, so this function installs one that allows everything.
+ */
 static void choose_alternative(enum guess_id guess)
 {
 	leniency_set_judge((struct leniency_judge){allow_all, NULL});
@@ -380,7 +383,10 @@ static void remove_one_copy(void)
 	run_sql(removals[0]);
 }
 
-/* Only the first situation was measured on AWS, so the others depend on a guess. */
+/*
+ * Ways in which a key can be left on a single HSM. AWS's behavior is known only for the first row.
+ * The result of the other rows depends on the guess AVAILABILITY_AT_FIRST_USE.
+ */
 static const struct {
 	void (*lose_copy)(void);
 	enum client_library library;
