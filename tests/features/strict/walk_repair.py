@@ -8,6 +8,14 @@ from signing import ADMIN_ROLE, USER_ROLE
 from walk_cluster import ADMINS, PASSWORDS, SERVICES
 
 MOST_STEPS = 40
+# 'localhsm status' prints advice instead of a command if the user must sign a token, or if the operator has a choice.
+REGISTER_ADVICE = "register a signing key again"
+RESTORE_ADVICE = "restore the account by running 'user create' again"
+
+
+def can_repair_user(item):
+    """Returns False if the user's repair has to wait for another repair."""
+    return "command" in item or REGISTER_ADVICE in item["advice"] or RESTORE_ADVICE in item["advice"]
 
 
 class Repair:
@@ -50,12 +58,22 @@ class Repair:
                 if session.run(*words, *session.approval(service, approvers)):
                     return
 
+    def register(self, admin):
+        with self.cluster.login(admin, ADMIN_ROLE) as session:
+            session.register()
+
     def repair_user(self, login, item):
-        words = shlex.split(item["command"].removeprefix("cloudhsm-cli "))
-        self.as_admin(login, "user", words + ([] if "delete" in words else ["--password", PASSWORD]))
-        if item["username"] in ADMINS and "--deregister-quorum" in words:
-            with self.cluster.login(item["username"], ADMIN_ROLE) as session:
-                session.register()
+        name = item["username"]
+        if "command" in item:
+            words = shlex.split(item["command"].removeprefix("cloudhsm-cli "))
+            self.as_admin(login, "user", words + ([] if "delete" in words else ["--password", PASSWORD]))
+            if name in ADMINS and "--deregister-quorum" in words:
+                self.register(name)
+        elif REGISTER_ADVICE in item["advice"]:
+            self.register(name)
+        else:
+            self.as_admin(login, "user", ("user", "create", "--username", name, "--role", USER_ROLE,
+                                          "--password", PASSWORD))
 
     def repair_quorum_values(self, login):
         """Sets each quorum value to the lowest that any HSM has, so that every HSM can meet it.
@@ -89,7 +107,8 @@ class Repair:
     def step(self, state, items, login):
         hsms = self.cluster.hsms()
         stuck = {hsm.id for hsm in hsms if not hsm.can_approve}
-        users = sorted((item for item in items if "username" in item), key=lambda item: item["username"] not in ADMINS)
+        users = sorted((item for item in items if "username" in item and can_repair_user(item)),
+                       key=lambda item: item["username"] not in ADMINS)
         if login[2]:
             self.replace(login[2])
         elif stuck:
@@ -100,6 +119,7 @@ class Repair:
         elif state["inconsistent-policies"]:
             self.repair_quorum_values(login)
         else:
+            assert "username" not in items[0], f"no user can be repaired: {items}"
             self.repair_key(login, items[0])
 
     def run(self):
