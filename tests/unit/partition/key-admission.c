@@ -135,6 +135,35 @@ START_TEST(a_unique_id_must_differ_from_the_ids_of_session_keys)
 }
 END_TEST
 
+/* Only the two halves of a key pair, which have the same public key, can share a unique ID. */
+static const struct {
+	const char *existing_public_key, *new_public_key;
+	enum key_class new_class;
+	int result;
+} shared_ids[] = {
+    {"abc", "abc", KEY_CLASS_PUBLIC, 0},
+    {"abc", "abc", KEY_CLASS_SECRET, ERR_KEY_ID_TAKEN},
+    {"abc", "abd", KEY_CLASS_PUBLIC, ERR_KEY_ID_TAKEN},
+    {"abc", "ab", KEY_CLASS_PUBLIC, ERR_KEY_ID_TAKEN},
+    {"", "", KEY_CLASS_PUBLIC, ERR_KEY_ID_TAKEN},
+};
+
+START_TEST(only_the_halves_of_a_pair_can_share_a_unique_id)
+{
+	key.view.flags &= ~(UINT64_C(1) << ATTR_TOKEN);
+	key.view.id_len = 1;
+	bytes_append_text(&key.public_material, shared_ids[_i].existing_public_key);
+	succeed(add_by_login());
+
+	key.view.reference++;
+	key.view.class = shared_ids[_i].new_class;
+	key.wants_unique_id = true;
+	bytes_done(&key.public_material);
+	bytes_append_text(&key.public_material, shared_ids[_i].new_public_key);
+	ck_assert_int_eq(partition_check_id(&hsm, &alice, &key, &err), shared_ids[_i].result);
+}
+END_TEST
+
 /* A stray continuation byte isn't counted as a character, so only the limit in bytes rejects it. */
 START_TEST(a_label_must_fit_its_buffer)
 {
@@ -165,6 +194,8 @@ int main(void)
 	tcase_add_test(tests, a_user_cannot_add_a_key_for_another_user);
 	tcase_add_test(tests, only_sdk3_can_generate_a_dsa_key);
 	tcase_add_test(tests, a_unique_id_must_differ_from_the_ids_of_session_keys);
+	tcase_add_loop_test(
+	    tests, only_the_halves_of_a_pair_can_share_a_unique_id, 0, ARRAY_LENGTH(shared_ids));
 	tcase_add_test(tests, a_label_must_fit_its_buffer);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
