@@ -213,6 +213,23 @@ class SummaryTest(unittest.TestCase):
         self.assertEqual((1, ["0 passed, 0 failed, 0 skipped"]), self.summary())
 
 
+class NamedTestsTest(unittest.TestCase):
+    def groups_for(self, *names):
+        """Returns the package groups that `scripts/test one` requests from a mock scripts/deps, which then fails."""
+        with tempfile.TemporaryDirectory() as directory:
+            root = pathlib.Path(directory)
+            (root / "tests").symlink_to(HERE.parent.resolve())
+            (root / "scripts").mkdir()
+            (root / "scripts/deps").write_text('echo "$@" >&2; exit 1')
+            script = shutil.copy(HERE / "../../scripts/test", root / "scripts")
+            return subprocess.run(["sh", script, "one", *names], capture_output=True, text=True).stderr.split()
+
+    def test_a_named_test_gets_the_packages_of_its_suite(self):
+        self.assertEqual(["build", "test"], self.groups_for("unit/client/wait"))
+        self.assertEqual(["build", "static", "test"], self.groups_for("checks/lint/flake8"))
+        self.assertEqual(["browser", "build", "postgres", "test"], self.groups_for("browser/status_page", "postgres/page"))
+
+
 class ReleaseTest(unittest.TestCase):
     """Tests how `scripts/test release` resumes, using mock parts that only report a result."""
 
