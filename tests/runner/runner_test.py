@@ -227,7 +227,8 @@ class NamedTestsTest(unittest.TestCase):
     def test_a_named_test_gets_the_packages_of_its_suite(self):
         self.assertEqual(["build", "test"], self.groups_for("unit/client/wait"))
         self.assertEqual(["build", "static", "test"], self.groups_for("checks/lint/flake8"))
-        self.assertEqual(["browser", "build", "postgres", "test"], self.groups_for("browser/status_page", "postgres/page"))
+        self.assertEqual(["browser", "build", "postgres", "test"],
+                         self.groups_for("browser/status_page", "postgres/page"))
 
 
 class ReleaseTest(unittest.TestCase):
