@@ -184,7 +184,10 @@ class World:
             line += (f" --share-crypto-users {' '.join(sharees)} --manage-private-key-quorum-value 2"
                      " --use-private-key-quorum-value 2")
         if data := self.act([owner], line, lambda session: session.ask(line)):
-            self.known.keys[data["private_key"]["key-reference"]] = Key(owner, {owner, *sharees}, bool(sharees))
+            reference = data["private_key"]["key-reference"]
+            # If the owner can log in only to HSMs that lose the write, no HSM has the key, so no check can detect it.
+            if self.estate.sql("SELECT 1 FROM key WHERE handle = ?", int(reference, 16)):
+                self.known.keys[reference] = Key(owner, {owner, *sharees}, bool(sharees))
 
     def new_user_with_key(self):
         self.new_user("erin")
