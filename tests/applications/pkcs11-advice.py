@@ -11,6 +11,7 @@ import unittest
 
 import cryptoki as ck
 import pkcs11_case as p
+import sanitizers
 from cryptoki import Mechanism, buffer, structure
 from lab import ALICE, PASSWORD, openssl_version
 
@@ -474,8 +475,10 @@ class LoginTest(AdviceCase):
 
     def test_a_search_may_need_a_login(self):
         def search(*options):
-            return self.estate.run("localhsm", "run", "--guess", "PKCS11_SEARCH_BEFORE_LOGIN", "--", "pkcs11-tool",
-                                   "--module", os.environ["LOCALHSM_TEST_PKCS11"], "--list-objects", *options)
+            preload = (f"{name}={value}" for name, value in sanitizers.for_host(detect_leaks=0).items())
+            return self.estate.run("localhsm", "run", "--guess", "PKCS11_SEARCH_BEFORE_LOGIN", "--", "env", *preload,
+                                   "pkcs11-tool", "--module", os.environ["LOCALHSM_TEST_PKCS11"], "--list-objects",
+                                   *options)
 
         self.estate.run("configure-pkcs11", "--disable-certificate-storage", check=True)
         self.addCleanup(self.estate.run, "configure-pkcs11", "--enable-certificate-storage", check=True)

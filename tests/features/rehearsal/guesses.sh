@@ -136,6 +136,7 @@ kms_import_pair() {
 # In a sanitizer build, a program that loads our libraries must preload the sanitizer's runtime.
 if [ -n "${LOCALHSM_TEST_SANITIZER-}" ]; then
 	sanitized() { LD_PRELOAD=$LOCALHSM_TEST_SANITIZER ASAN_OPTIONS=${ASAN_OPTIONS-}:detect_leaks=0 command "$@"; }
+	python3() { sanitized python3 "$@"; }
 	pkcs11-tool() { sanitized pkcs11-tool "$@"; }
 	openssl() { sanitized openssl "$@"; }
 fi
@@ -145,8 +146,9 @@ p11_encrypt() { head -c 16 /dev/zero | p11 --encrypt --mechanism AES-ECB --id "$
 # use_twice COMMAND: uses a token key through PKCS #11 before and after the shell command, in one process.
 use_twice() {
 	python3 - "$MODULE" "alice:$P" "$(declare -f fault_on_one); $1" <<'END'
-import subprocess, sys
+import os, subprocess, sys
 from PyKCS11 import *
+os.environ.pop("LD_PRELOAD", None)  # Our programs link their own copy of a sanitizer, and reject a second one.
 library = PyKCS11Lib()
 library.load(sys.argv[1])
 session = library.openSession(library.getSlotList()[0], CKF_RW_SESSION)
