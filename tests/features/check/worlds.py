@@ -147,7 +147,13 @@ class Trial:
         for _ in range(RETRIES):
             if not expected(truth):
                 break
-            truth.can |= find_truth(state, self.known, False).can
+            again = find_truth(state, self.known, False)
+            truth.can |= again.can
+            # If the owner's password differs between HSMs, each login can show a different copy of a key.
+            for what, value in again.seen.items():
+                is_key_attribute = len(what) == 3
+                if is_key_attribute and truth.seen.setdefault(what, value) != value:
+                    truth.seen[what] = MIXED
         return truth
 
     def judge(self, state, where, with_lists):
@@ -284,6 +290,23 @@ class Worlds(lab.LabTest):
         trial.paste(finding, "estate")
         after = find_truth(State(trial.estate), trial.known, False)
         self.assertEqual(harm(trial.known, before, after), {("export", "alice", "for-escrow")})
+
+    def test_oracle_detects_copies_that_are_visible_to_different_logins(self):
+        trial = Trial(self.lab, "pair", [])
+        world, known = trial.world, trial.known
+        reference = next(reference for reference, key in known.keys.items() if key.owner == "alice")
+        first, second = world.hsms()
+        world.localhsm(f"fault set --hsm-id {first} --kind lost-write")
+        world.owner(reference, "set-attribute", "--name label --value renamed")
+        known.keys[reference].wanted["label"] = "renamed"
+        world.localhsm("fault clear")
+        world.localhsm(f"fault set --hsm-id {second} --kind unreachable")
+        world.on_user("change-password", "alice", "--password Passw0rd-1")
+        known.people["alice"].passwords.insert(0, "Passw0rd-1")
+        world.localhsm("fault clear")
+        label = ("key", reference, "label")
+        truth = trial.truth(State(trial.estate), lambda truth: truth.seen.get(label) != MIXED, False)
+        self.assertEqual(truth.seen.get(label), MIXED)
 
     def test_check_agrees_with_the_oracle_on_generated_clusters(self):
         rounds = int(os.environ.get("LOCALHSM_TEST_ROUNDS", "0"))
