@@ -137,6 +137,7 @@ static void await_copy(
 {
 	const char *user = find_missing_user(checker->cluster, key, spread->missing_on);
 	const enum cluster_state state = checker->cluster->state;
+	const uint64_t down = checker->cluster->serving & ~access_responding_hsms(checker->cluster);
 
 	if (user) {
 		advise(checker,
@@ -147,6 +148,9 @@ static void await_copy(
 	} else if (state != CLUSTER_ACTIVE && state != CLUSTER_DEGRADED) {
 		advise(checker, "The key will be copied to the other HSMs when the cluster returns "
 				"to the ACTIVE state.");
+	} else if ((spread->missing_on & down) != 0 || (spread->held_by & ~down) == 0) {
+		advise(checker, "The cluster can't copy the key to or from an HSM that isn't "
+				"responding. " CLEAR_FAULTS_FIRST " " NEXT_CHECK);
 	} else {
 		advise(checker, "The cluster will copy the key to the other HSMs within 5 minutes. "
 				"To skip the wait, advance the simulated clock.");
