@@ -121,10 +121,16 @@ class World:
         self.new_user("officer7")
         self.delete_user("admin")
 
+    def password_hashes(self, name):
+        return set(self.estate.sql("SELECT hash FROM user WHERE name = ?", name))
+
     def new_password(self, name=None, options=""):
         name = name or self.somebody()
         password = self.pick([self.new_password_of(name)] * 2 + self.known.people[name].passwords[:1])
-        if self.on_user("change-password", name, f"--password {password} {options}"):
+        before = self.password_hashes(name)
+        # The command can report failure and still change the password on some HSMs, if one HSM has lost the token.
+        is_changed = self.on_user("change-password", name, f"--password {password} {options}")
+        if is_changed or self.password_hashes(name) - before:
             passwords = self.known.people[name].passwords
             passwords[:] = dict.fromkeys((password, *passwords))
             return password
