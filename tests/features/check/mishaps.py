@@ -128,9 +128,10 @@ class World:
         name = name or self.somebody()
         password = self.pick([self.new_password_of(name)] * 2 + self.known.people[name].passwords[:1])
         before = self.password_hashes(name)
-        # The command can report failure and still change the password on some HSMs, if one HSM has lost the token.
-        is_changed = self.on_user("change-password", name, f"--password {password} {options}")
-        if is_changed or self.password_hashes(name) - before:
+        # An HSM with the 'lost-write' fault doesn't store the quorum token, so it rejects the change. The command then
+        # reports failure, although the other HSMs have the new password.
+        succeeded = self.on_user("change-password", name, f"--password {password} {options}")
+        if succeeded or self.password_hashes(name) - before:
             passwords = self.known.people[name].passwords
             passwords[:] = dict.fromkeys((password, *passwords))
             return password
@@ -191,7 +192,8 @@ class World:
                      " --use-private-key-quorum-value 2")
         if data := self.act([owner], line, lambda session: session.ask(line)):
             reference = data["private_key"]["key-reference"]
-            # If the owner can log in only to HSMs that lose the write, no HSM has the key, so no check can detect it.
+            # The command succeeds without storing the key if every HSM that accepts the owner's login has the
+            # 'lost-write' fault. Don't record such a key, because 'localhsm check' can't know about it.
             if self.estate.sql("SELECT 1 FROM key WHERE handle = ?", int(reference, 16)):
                 self.known.keys[reference] = Key(owner, {owner, *sharees}, bool(sharees))
 
