@@ -230,6 +230,12 @@ class Rules(Case):
         report = self.saved(lists.collected(lists.CLUSTER, PEOPLE, [], State="DEGRADED", StateMessage="No capacity"))
         self.assertIn("DEGRADED: No capacity.", self.of("degraded", report=report)[0]["message"])
 
+    def test_degraded_hsm_is_replaced_while_the_others_are_unreachable(self):
+        tampered, *others = hsms(self.on("three"))
+        self.localhsm(f"fault set --hsm-id {tampered} --kind tamper")
+        with Away(self.estate, *others):
+            self.repair(self.finds("degraded", "warning"))
+
     def test_key_availability(self):
         self.on("single")
         self.assertEqual(self.estate.cli(*AES.split(), "key", as_user=lab.ALICE).status, 1)
@@ -555,6 +561,26 @@ class Rules(Case):
         self.listed("inconsistent-key", "alice")
         for label in "changed", "deleted", "new":
             self.repair(self.finds("inconsistent-key", "warning", label))
+
+    def start_with_key_missing_from_one_hsm(self):
+        """Returns the two HSMs that have the key that is labeled 'key', and then the HSM that doesn't."""
+        *holders, away = hsms(self.on("three"))
+        with Away(self.estate, away):
+            self.do("alice", f"{AES} key")
+        return holders, away
+
+    def test_missing_key_is_not_copied_to_or_from_an_unreachable_hsm(self):
+        holders, away = self.start_with_key_missing_from_one_hsm()
+        for unreachable in [away], holders:
+            with self.subTest(unreachable), Away(self.estate, *unreachable):
+                self.waits("inconsistent-key", "warning", "key", says="First clear the simulated faults")
+        with Away(self.estate, holders[0]):
+            self.repair(self.finds("inconsistent-key", "warning", "key"))
+
+    def test_missing_key_is_copied_while_a_tampered_hsm_is_replaced(self):
+        holders, _ = self.start_with_key_missing_from_one_hsm()
+        self.localhsm(f"fault set --hsm-id {holders[0]} --kind tamper")
+        self.repair(self.finds("inconsistent-key", "warning", "key"))
 
     def test_inconsistent_key_when_each_hsm_missed_a_different_change(self):
         for away, name in zip(self.start_with_key(), ("encrypt", "derive")):
