@@ -475,7 +475,7 @@ class LoginTest(AdviceCase):
 
     def test_a_search_may_need_a_login(self):
         def search(*options):
-            preload = (f"{name}={value}" for name, value in sanitizers.for_host(detect_leaks=0).items())
+            preload = sanitizers.assignments(sanitizers.for_host(detect_leaks=0))
             return self.estate.run("localhsm", "run", "--guess", "PKCS11_SEARCH_BEFORE_LOGIN", "--", "env", *preload,
                                    "pkcs11-tool", "--module", os.environ["LOCALHSM_TEST_PKCS11"], "--list-objects",
                                    *options)

@@ -33,7 +33,7 @@ class RunCase(LabTest):
 
         The command sets the environment variables that it needs, so it also works after 'env -i'.
         """
-        return ["env", *(f"{name}={value}" for name, value in sanitizers.for_python().items()),
+        return ["env", *sanitizers.assignments(sanitizers.for_python()),
                 sys.executable, "-c", f"{prelude}{code}\nsys.exit({status})"]
 
     def summary(self, code, *options, status=3, prefix=(), suffix=(), prelude=PRELUDE):

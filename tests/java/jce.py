@@ -282,7 +282,7 @@ class Tools(JavaTest):
     def test_run_explains_errors_and_similar_aliases(self):
         self.start("hsm2m")
         self.tool("keytool", "-genseckey", "-alias", "data", "-keyalg", "aes", "-keysize", "256")
-        keytool = shlex.join(["env", *(f"{name}={value}" for name, value in sanitizers.for_java().items()),
+        keytool = shlex.join(["env", *sanitizers.assignments(sanitizers.for_java()),
                               *self.tool_words("keytool", "-list", "-alias", "DATA")])
         said = self.estate.run("localhsm", "run", "--network", "--", "sh", "-c",
                                f"{keytool}; HSM_PASSWORD=Wrong-one {keytool}", env=USER).stderr
@@ -293,7 +293,7 @@ class Tools(JavaTest):
 
     def test_run_warns_about_production_risks(self):
         self.start("hsm2m")
-        java = ["env", *(f"{name}={value}" for name, value in sanitizers.for_java().items())]
+        java = ["env", *sanitizers.assignments(sanitizers.for_java())]
         faulty, correct = (self.estate.run("localhsm", "run", "--network", "--", *java, *self.words(option, "Risks"),
                                            check=True, timeout=500).stderr
                            for option in ("-Dcorrect=false", "-Dcorrect=true"))
@@ -308,7 +308,7 @@ class Tools(JavaTest):
         self.estate.run("configure-jce", "--cluster-id", self.estate.clusters["source"],
                         "--enable-clear-key-extraction-in-software", check=True)
         done = self.estate.run("localhsm", "run", "--network", "--", "env",
-                               *(f"{name}={value}" for name, value in sanitizers.for_java().items()),
+                               *sanitizers.assignments(sanitizers.for_java()),
                                *self.words("Mistakes"), env=USER)
         self.assertEqual(3, done.status, done.stderr)
         self.assertRegex(done.stderr, r"returned 3 errors.\n.*kept running after the last error.*\n\n"

@@ -45,6 +45,11 @@ def for_java():
     return for_host(handle_segv=0, handle_sigbus=0, handle_sigfpe=0, detect_leaks=0)
 
 
+def assignments(variables):
+    """Returns the variables as NAME=value words, for env(1) or a shell."""
+    return [f"{name}={value}" for name, value in variables.items()]
+
+
 def load_runtime():
     """Restarts this script with the sanitizer preloaded. Child processes don't inherit the preload."""
     if RUNTIME and os.environ.pop("LD_PRELOAD", None) != RUNTIME:

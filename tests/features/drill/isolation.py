@@ -28,7 +28,7 @@ from lab import PASSWORD
 from namespaces import AS_ROOT, IS_REAL_ROOT, MACHINES, WITH_MOUNTS, WITHOUT_MOUNTS
 
 ONE_TRIAL = ("--fail-on", "never", "--only", "user-create:1:throttled")
-BARE = f"""bare() {{ env -i PATH="$PATH" {shlex.join(f"{k}={v}" for k, v in sanitizers.inherited().items())} "$@"; }}
+BARE = f"""bare() {{ env -i PATH="$PATH" {shlex.join(sanitizers.assignments(sanitizers.inherited()))} "$@"; }}
 ALICE='CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=alice:{PASSWORD}'
 ADMIN='CLOUDHSM_ROLE=admin CLOUDHSM_PIN=admin:{PASSWORD}'
 """
@@ -43,7 +43,7 @@ sys.exit(library.C_Initialize(None) or library.C_GetSlotList(1, c.byref(slot), c
          library.C_FindObjects(session, c.byref(key), c.c_ulong(1), c.byref(count)) or
          library.C_FindObjectsFinal(session) or library.C_DestroyObject(session, key) or library.C_Finalize(None))
 """
-THROUGH_LIBRARY = shlex.join([*(f"{name}={value}" for name, value in sanitizers.for_python().items()), sys.executable,
+THROUGH_LIBRARY = shlex.join([*sanitizers.assignments(sanitizers.for_python()), sys.executable,
                               "-c", DELETE, lab.built("LOCALHSM_TEST_PKCS11", "libcloudhsm_pkcs11.so")[0]])
 
 
