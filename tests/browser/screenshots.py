@@ -68,6 +68,12 @@ def capture_drill(place, browser, directory):
     browser.screenshot(os.path.join(directory, "drill.png"), "#problem-1")
 
 
+def show_default_directory(browser, estate):
+    """Replaces the estate's temporary path on the page with the path that a reader of the manual would see."""
+    browser.value(f"[...document.querySelectorAll('code')].find(code => code.textContent == {json.dumps(estate.home)})"
+                  ".textContent = '/home/alice/.local/state/localhsm'")
+
+
 def capture_status(place, browser, directory, keys):
     """Saves pictures of the live status page as an estate grows."""
     estate = lab.Estate(place, "estate")
@@ -78,6 +84,7 @@ def capture_status(place, browser, directory, keys):
             for look, width, scheme in ("narrow", 360, "light"), ("dark", 940, "dark"), ("light", 940, "light"):
                 browser.emulate(width, scheme)
                 browser.screenshot(os.path.join(directory, f"{size}-{look}.png"))
+        show_default_directory(browser, estate)
         browser.screenshot(os.path.join(directory, "full-top.png"), "#map")
 
 
