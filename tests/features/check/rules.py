@@ -1285,6 +1285,21 @@ class Scenarios(Case):
         warning, = (each for each in self.estate.run("localhsm", "doctor").data["checks"] if line in each["message"])
         self.assertTrue(warning["command"].endswith("cloudhsm-cli interactive"), warning)
 
+    def test_no_repair_for_a_real_cluster_logs_in_as_an_admin_with_mfa_on_only_some_hsms(self):
+        def repair_with(**statuses):
+            admins = [{**lists.user(name, "admin"), "mfa": [{"strategy": "token-sign", "status": status}]}
+                      for name, status in statuses.items()]
+            locked = {**lists.user("alice", "crypto-user"), "locked": "true"}
+            users = [{**each, "quorum": []} for each in (*admins, locked)]
+            return self.of("locked-user", "alice", self.saved(lists.collected(lists.CLUSTER, users, [])))[0]
+
+        self.on("hsm2m")
+        finding = repair_with(admin="inconsistent")
+        self.assertNotIn("command", finding)
+        self.assertIn("user admin, who has MFA on only some HSMs", finding["message"])
+        self.assertIn("command as user officer.", repair_with(admin="inconsistent", officer="enabled")["message"])
+        self.assertIn("command as an admin.", repair_with(admin="enabled", officer="enabled")["message"])
+
     def test_no_repair_disables_availability_check_on_unconfigured_host(self):
         self.on("hsm2m")
         self.do("alice", f"{AES} old")

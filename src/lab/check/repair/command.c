@@ -63,6 +63,24 @@ static const char *find_obstacle(const struct checker *checker)
 	return NULL;
 }
 
+/* The ways in which a user logs in, from the most to the least suitable for a repair command. */
+enum login_kind {
+	LOGIN_PASSWORD,
+	LOGIN_MFA,
+	/*
+	 * An inventory shows MFA on only some HSMs. The commands that enable and disable MFA also
+	 * set the password, so a login might fail on the other HSMs and count toward a lockout.
+	 */
+	LOGIN_DOUBTFUL,
+};
+
+static enum login_kind login_kind_of(const struct inventory_user *user)
+{
+	if (user->mfa_on == SOME_LISTED_HSMS)
+		return LOGIN_DOUBTFUL;
+	return user->mfa_on != 0 ? LOGIN_MFA : LOGIN_PASSWORD;
+}
+
 static void find_admin(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
@@ -72,7 +90,7 @@ static void find_admin(struct checker *checker)
 		const struct inventory_user *user = &cluster->users[i];
 
 		if (access_can_log_in_on(user, ROLE_ADMIN, cluster->serving) &&
-		    (!context->admin || (context->admin->mfa_on != 0 && user->mfa_on == 0)))
+		    (!context->admin || login_kind_of(user) < login_kind_of(context->admin)))
 			context->admin = user;
 	}
 	context->any_admin_works = context->admin != NULL;
@@ -81,7 +99,7 @@ static void find_admin(struct checker *checker)
 
 		if (user->admin_on != 0 &&
 		    (!access_can_log_in_on(user, ROLE_ADMIN, cluster->serving) ||
-			(user->mfa_on != 0 && context->admin->mfa_on == 0)))
+			login_kind_of(user) > login_kind_of(context->admin)))
 			context->any_admin_works = false;
 	}
 }
@@ -133,6 +151,13 @@ static bool run_as(struct checker *checker, const struct inventory_user *user, b
 		return defer_repair(checker, checker->repairs.obstacle);
 	if (needs_session && checker->repairs.has_faults)
 		return defer_repair(checker, CLEAR_FAULTS_FIRST);
+	if (login_kind_of(user) == LOGIN_DOUBTFUL) {
+		advise(checker,
+		    " The repair must run as user %s, who has MFA on only some HSMs. That user's "
+		    "password might also differ between HSMs.",
+		    user->name);
+		return defer_repair(checker, "First fix that user's account.");
+	}
 	/*
 	 * If this host isn't configured for the cluster yet, the repair command normally starts
 	 * with 'localhsm join'. In two cases, we ask the user to run 'localhsm join' separately
