@@ -276,11 +276,16 @@ class World:
 
     # These disruptions affect HSMs, backups, the clock, and settings.
 
+    def update_client(self):
+        """Replaces the client's stale HSM addresses, which 'localhsm doctor' reports and 'localhsm check' doesn't."""
+        self.localhsm("join")
+
     def delete_hsms(self, count=None):
         hsms = self.hsms()
         for hsm in self.chance.sample(hsms, min(len(hsms), count or self.pick((1, 1, 2)))):
             self.localhsm(f"cloudhsmv2 delete-hsm --cluster-id {self.cluster} --hsm-id {hsm}")
             self.known.has_deleted_hsms = True
+        self.update_client()
 
     def delete_all_hsms(self):
         self.delete_hsms(9)
@@ -289,7 +294,7 @@ class World:
 
     def add_hsm(self):
         self.localhsm(f"cloudhsmv2 create-hsm --cluster-id {self.cluster} --availability-zone us-east-1a")
-        self.localhsm("join")
+        self.update_client()
 
     def backups(self):
         backups = self.estate.lab_command("cloudhsmv2", "describe-backups").answer["Backups"]

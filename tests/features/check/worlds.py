@@ -28,7 +28,7 @@ from people import State, follow
 
 # These are regression tests: every seed except the first has caused a failure in the past.
 SEEDS = (1, 2019, 2022, 2087, 2203, 4076, 4094, 5114, 6001, 6172, 7305, 8022, 8066, 8254, 8337, 62633125,
-         62640012, 62640070)
+         62640012, 62640070, 62670041, 62670060)
 # The number of times that the oracle retries an operation before concluding that it is impossible. Requests go to a
 # random HSM, so an operation that works on only one of three HSMs fails 41 times in a row with odds of 1 in 16 million.
 RETRIES = 40
