@@ -39,7 +39,7 @@ static const struct option_spec options[] = {
 	.metavar = "FILE",
 	.default_text =
 	    "the file result-real.csv or result-rehearsal.csv in the same directory as the plan",
-	.help = "The results CSV file that migrate.sh created"},
+	.help = "The results CSV file that the runbook created"},
     [OPT_DESTINATION_CLUSTER_ID] = {.name = "destination-cluster-id",
 	.type = OPTION_STRING,
 	.flags = OPTION_NOT_EMPTY,
@@ -52,7 +52,7 @@ static const struct option_spec options[] = {
 };
 
 static const struct example examples[] = {
-    {"Verify a migration after migrate.sh has finished",
+    {"Verify a migration after the runbook has finished",
 	"verify --plan runbook/plan.json --inventory runbook/lists-real"},
     {"Create an HTML report for an auditor",
 	"verify --plan runbook/plan.json --inventory runbook/lists-real --output html"},
@@ -103,24 +103,23 @@ const struct command command_verify = {
     .description =
 	"Checks that a migration's destination matches the source cluster and the migration plan "
 	"from 'localhsm plan'. The input is an inventory, which is a directory of files that "
-	"describe the clusters. migrate.sh saves an inventory when it finishes, or you can create "
+	"describe the clusters. The runbook saves an inventory when it finishes, or you can create "
 	"one with the 'collect' script. This command only reads files, so it doesn't log in or "
-	"change anything. If the destination is AWS KMS, run the 'collect' script with --kms.\n\n"
-	"The exit status is 0 if all required keys and users were migrated. Keys and users that "
-	"you excluded from the plan can be missing from the destination. Keys that can't be "
-	"migrated don't cause verification to fail either. The exit status is 1 if a key or user "
-	"is missing, different, or unusable, or if the inventory is incomplete or outdated. Even "
-	"if verification passes, some keys might exist only on the source. Before you delete the "
-	"source cluster, check the key counts at the top of the output. For all rules, see "
-	"localhsm-verification(7).",
+	"change anything. If the destination is AWS KMS, run the 'collect' script with "
+	"--kms.\n\nThe exit status is 0 if all required keys and users were migrated. Keys and "
+	"users that you excluded from the plan can be missing from the destination. Keys that "
+	"can't be migrated don't cause verification to fail either. The exit status is 1 if a key "
+	"or user is missing, different, or unusable, or if the inventory is incomplete or "
+	"outdated. Even if verification passes, some keys might exist only on the source. Before "
+	"you delete the source cluster, check the key counts at the top of the output. For all "
+	"rules, see localhsm-verification(7).",
     .details =
-	"The command checks that each migrated key exists on every HSM in the destination "
-	"cluster. The migrated key must also have the same attributes and key material as the "
-	"source key. Key material is compared by using public keys, key check values, or the "
-	"results file from migrate.sh. Users, MFA, registered signing keys, quorum values, and "
-	"trust anchors for mutual TLS are also compared. If the destination has stricter security "
-	"settings than the source but is still usable, localhsm reports the difference but "
-	"doesn't treat it as a failure.",
+	"The command checks that each migrated key exists on every HSM in the destination cluster. "
+	"The migrated key must also have the same attributes and key material as the source key. "
+	"Key material is compared by using public keys, key check values, or the runbook's results "
+	"file. Users, MFA, registered signing keys, quorum values, and trust anchors for mutual "
+	"TLS are also compared. If the destination has stricter security settings than the source "
+	"but is still usable, localhsm reports the difference but doesn't treat it as a failure.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -1,4 +1,4 @@
-# These tests cover simulated accounts that are shared through PostgreSQL. Each test starts its own database servers,
+# These tests cover estates that are shared through PostgreSQL. Each test starts its own database servers,
 # and only `scripts/test postgres` runs them. Put each new test in the suite 'postgres'.
 
 test('postgres/server', python, args: files('server.py'), env: base_env, depends: programs, suite: 'postgres',

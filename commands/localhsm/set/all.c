@@ -66,9 +66,8 @@ static int run(struct command_context *context, const struct args *args UNUSED, 
 const struct command command_set = {
     .path = "set",
     .summary = "Show or change the estate's settings",
-    .description =
-	"Without a subcommand, shows all settings of the estate (your simulated AWS "
-	"account). If the estate doesn't exist yet, the command shows the default values.",
+    .description = "Without a subcommand, shows all settings of the estate. If the estate doesn't "
+		   "exist yet, the command shows the default values.",
     .examples = examples,
     .n_examples = ARRAY_LENGTH(examples),
     .reply = &answer,

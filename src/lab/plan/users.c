@@ -119,16 +119,16 @@ static int decide_missing(
 		rc = check_replicable(planner, user, &refusal, err);
 	if (is_clone && refusal.code == ERR_OK && !user->differs)
 		*decision = plan_decide(planner, ROUTE_REPLICATE, NULL,
-		    "migrate.sh copies the user with the 'user replicate' command, which also "
+		    "The runbook copies the user with the 'user replicate' command, which also "
 		    "copies the user's password and any registered signing key.");
 	else
 		*decision = plan_decide(planner, ROUTE_CREATE,
 		    refusal.code == ERR_QUORUM_REQUIRED ? guess_text(GUESS_REPLICATE_USER_QUORUM)
 							: NULL,
-		    is_clone ? "The user can't be replicated to the cloned cluster, so migrate.sh "
+		    is_clone ? "The user can't be replicated to the cloned cluster, so the runbook "
 			       "re-creates the user there. The new user won't have MFA or a quorum "
 			       "signing key."
-			     : "migrate.sh re-creates the user on the destination. The new user "
+			     : "The runbook re-creates the user on the destination. The new user "
 			       "won't have MFA or a quorum signing key.");
 	return rc;
 }
@@ -226,7 +226,7 @@ static void apply_exclusion(struct planner *planner, struct plan_user *user)
 
 	if (plan_adds_user(plan, user) || plan_user_route(plan, user) == ROUTE_UNDECIDED)
 		user->decision = plan_decide(planner, ROUTE_STAYS, NULL,
-		    "You excluded the user with --leave-user, so migrate.sh doesn't create the "
+		    "You excluded the user with --leave-user, so the runbook doesn't create the "
 		    "user. Also use --leave-key to exclude any keys that are owned by or shared "
 		    "with this user.");
 }

@@ -203,7 +203,7 @@ static void judge_absent(
 		    "incomplete.");
 	else if (key->lacks_attributes && is_clone(&verification->plan))
 		verify_add_detail(verification, row,
-		    "migrate.sh didn't copy this key, because the key's attributes were unknown "
+		    "The runbook didn't copy this key, because the key's attributes were unknown "
 		    "when the plan was created. Ask an admin to copy the key with 'key "
 		    "replicate'.");
 }
@@ -340,13 +340,13 @@ static enum final_state judge_by_runbook_result(struct verification *verificatio
 	if (!runbook_result || strcmp(runbook_result->result, "left") == 0) {
 		verify_add_detail(verification, row,
 		    "The key on the destination might differ from the source key. There is no "
-		    "record that migrate.sh compared the two keys.");
+		    "record that the runbook compared the two keys.");
 		tally->uncompared++;
 	} else if (strcmp(runbook_result->result, "moved") != 0) {
 		tally->failed_comparison++;
 	} else {
 		verify_add_detail(verification, row,
-		    "The key that is now on the destination is not the copy that migrate.sh "
+		    "The key that is now on the destination is not the copy that the runbook "
 		    "verified.");
 		tally->replaced++;
 	}
@@ -516,8 +516,8 @@ static void check_deleted_original(
 		return;
 	row->result = RESULT_DIFFERS;
 	verify_add_detail(verification, row,
-	    "The clone still has the key, but migrate.sh didn't verify it. If the key was revoked, "
-	    "delete it from the clone too. In either case, create a new plan.");
+	    "The clone still has the key, but the runbook didn't verify it. If the key was "
+	    "revoked, delete it from the clone too. In either case, create a new plan.");
 }
 
 static void judge_required_key(struct verification *verification, const struct planned_key *key,
@@ -594,7 +594,7 @@ static void report_uncompared_keys(struct verification *verification, const stru
 	if (tally->failed_comparison + tally->unfinished > 0)
 		(tally->failed_comparison > 0 ? verify_fail : verify_warn)(verification,
 		    TOPIC_RESULTS,
-		    "According to the results file, migrate.sh didn't finish migrating and "
+		    "According to the results file, the runbook didn't finish migrating and "
 		    "verifying %zu %s. Run migrate.sh again.",
 		    COUNTED(tally->failed_comparison + tally->unfinished, "key"));
 	if (tally->replaced > 0)

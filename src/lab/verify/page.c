@@ -95,16 +95,16 @@ static void say_runbook_result(struct page *page, const struct row *row)
 
 	if (row->state == STATE_VERIFIED_BY_RUNBOOK &&
 	    strcmp(runbook_result->new_reference, row->new_reference) == 0)
-		say_sentences(page, "migrate.sh confirmed that the copy has the same key material "
+		say_sentences(page, "The runbook confirmed that the copy has the same key material "
 				    "as the source key.");
 	else if (strcmp(runbook_result->result, "moved") != 0)
-		say_quoting(page, "In the results file from migrate.sh, this key's status is '%s'.",
+		say_quoting(page, "In the runbook's results file, this key's status is '%s'.",
 		    runbook_result->result);
 	else if (strcmp(runbook_result->new_reference, row->new_reference) != 0 ||
 		 row->result == RESULT_MISSING)
 		say_quoting(page,
-		    "According to the results file from migrate.sh, this key was copied to "
-		    "destination key %s.",
+		    "According to the runbook's results file, this key was copied to destination "
+		    "key %s.",
 		    runbook_result->new_reference);
 	if (*runbook_result->detail != '\0' && row->state != STATE_VERIFIED_BY_RUNBOOK)
 		say_sentences(page, runbook_result->detail);
@@ -325,7 +325,7 @@ static void put_input(struct page *page, const char *term, const struct input_fi
 		page_say(page, ", SHA-256 ");
 		page_quote(page, input->sha256);
 	} else {
-		page_say(page, "No results file from migrate.sh was found.");
+		page_say(page, "The runbook's results file wasn't found.");
 	}
 	page_fact(page, term);
 }

@@ -248,7 +248,7 @@ int verify_read_results(
 	if (file_exists(path) && read_table(verification, path, &failure) != 0)
 		verify_add_finding(verification,
 		    &(struct verify_finding){TOPIC_RESULTS, false,
-			"The results file from migrate.sh couldn't be read, so it was ignored.",
+			"The runbook's results file couldn't be read, so it was ignored.",
 			pool_text(&verification->pool, failure.text)});
 	return 0;
 }

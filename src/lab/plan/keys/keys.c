@@ -34,11 +34,11 @@ static int step_excluded(struct candidate *candidate, struct error *err UNUSED)
 		return 0;
 	if (plan_carries_all_keys(candidate->planner->plan))
 		return DECIDE(candidate, ROUTE_STAYS, NULL,
-		    "You excluded the key with --leave-key, so migrate.sh doesn't verify it. The "
+		    "You excluded the key with --leave-key, so the runbook doesn't verify it. The "
 		    "key is migrated anyway, because this migration method always includes every "
 		    "key.");
 	return DECIDE(candidate, ROUTE_STAYS, NULL,
-	    "You excluded the key with --leave-key, so migrate.sh doesn't copy or verify it.");
+	    "You excluded the key with --leave-key, so the runbook doesn't copy or verify it.");
 }
 
 /*

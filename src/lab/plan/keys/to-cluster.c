@@ -177,12 +177,12 @@ static const char *describe_copy(const struct candidate *candidate)
 	const struct key_record *copy = candidate->counterpart;
 
 	if (candidate->copy == COPY_UNFINISHED)
-		return " The destination already has the key, but migrate.sh must still set the "
+		return " The destination already has the key, but the runbook must still set the "
 		       "copy's 'trusted', 'destroyable', or 'modifiable' attribute. If an earlier "
 		       "run finished this key, name it in the --repair option of migrate.sh.";
 	if (copy && candidate->key->view.type == KEY_GENERIC_SECRET &&
 	    key_knows(copy, FACT(ATTR_EXTRACTABLE)) && !key_flag(copy, ATTR_EXTRACTABLE))
-		return " The matching key on the destination isn't extractable, so migrate.sh "
+		return " The matching key on the destination isn't extractable, so the runbook "
 		       "accepts it only if an earlier run in the same directory verified it.";
 	return candidate->is_present ? " The destination already has the key." : "";
 }
@@ -193,7 +193,7 @@ static int step_recreate(struct candidate *candidate, struct error *err UNUSED)
 
 	if (is_public(candidate))
 		return DECIDE(candidate, ROUTE_PEM, NULL,
-		    "migrate.sh exports the public key from the source as a PEM file, and imports "
+		    "The runbook exports the public key from the source as a PEM file, and imports "
 		    "that file into the destination.%s",
 		    present);
 	if (candidate->needs_trust)
@@ -334,7 +334,7 @@ static int step_admins_log_in(struct candidate *candidate, struct error *err UNU
 	if (has_source && plan_has_admin(&candidate->planner->destination))
 		return 0;
 	return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
-	    "All admins on the %s cluster are locked out, so migrate.sh can't replicate the key. "
+	    "All admins on the %s cluster are locked out, so the runbook can't replicate the key. "
 	    "The key's owner can still run 'key replicate' manually.",
 	    has_source ? "destination" : "source");
 }
@@ -346,7 +346,7 @@ static int step_replicate(struct candidate *candidate, struct error *err UNUSED)
 	if (candidate->is_decided)
 		return rc;
 	return DECIDE(candidate, ROUTE_REPLICATE, NULL,
-	    "migrate.sh copies the key with the 'key replicate' command, which preserves the key "
+	    "The runbook copies the key with the 'key replicate' command, which preserves the key "
 	    "reference and attributes.");
 }
 

@@ -81,8 +81,8 @@ static int choose(struct candidate *candidate, const struct kms_import *import, 
 	candidate->row->kms_spec = import->spec;
 	candidate->row->kms_usage = import->usage;
 	return DECIDE(candidate, ROUTE_KMS, guess,
-	    "migrate.sh logs in as the key's owner and wraps the key. KMS imports the key with the "
-	    "key spec %s and the key usage %s.%s%s",
+	    "The runbook logs in as the key's owner and wraps the key. KMS imports the key with "
+	    "the key spec %s and the key usage %s.%s%s",
 	    import->spec, import->usage,
 	    candidate->needs_trust ? " An admin must first mark the wrapping key as trusted." : "",
 	    remark);

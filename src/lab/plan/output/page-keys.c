@@ -270,15 +270,15 @@ void plan_put_keys(struct page *page, const struct plan *plan)
 	each_group(page, plan, put_legend);
 	if (filtered > 0) {
 		page_say(page, plan_carries_all_keys(plan)
-				   ? "You excluded the key, so migrate.sh doesn't verify it. The "
+				   ? "You excluded the key, so the runbook doesn't verify it. The "
 				     "key is migrated anyway, because this migration method always "
 				     "includes every key."
-				   : "You excluded the key from this plan, so migrate.sh doesn't "
+				   : "You excluded the key from this plan, so the runbook doesn't "
 				     "copy or verify it.");
 		page_fact(page, "not selected");
 	}
 	if (filtered < plan->other_keys.count) {
-		page_say(page, "migrate.sh can't copy or verify the key, because the inventory is "
+		page_say(page, "The runbook can't copy or verify the key, because the inventory is "
 			       "missing the key's details.");
 		page_fact(page, "unknown");
 	}

@@ -89,7 +89,7 @@ static void note_unknown_key_data(struct planner *planner)
 		plan_note(planner, NOTE_UNKNOWN,
 		    "The destination might already have a copy of %zu source %s: %s. The "
 		    "destination has keys with the same labels, but the inventory doesn't show "
-		    "whether the key material matches. During the migration, migrate.sh compares "
+		    "whether the key material matches. During the migration, the runbook compares "
 		    "the source key with the destination key. If the keys differ, the destination "
 		    "will have two keys with the same label.",
 		    COUNTED(possible.count, "key"), name_list_text(planner, &possible));

@@ -117,8 +117,8 @@ static void note_reference_files(struct planner *planner, enum note_kind kind)
 		    "If you use OpenSSL, regenerate the PEM files that refer to keys in the HSM. "
 		    "If you use the Windows Key Storage Provider (KSP), regenerate its key "
 		    "reference files. Also update any application settings that contain key "
-		    "references. The new key references are in the results CSV file that "
-		    "migrate.sh creates.");
+		    "references. The new key references are in the results CSV file that the "
+		    "runbook creates.");
 	else if (hsm_type_takes_sdk3(planner->plan->source.type))
 		plan_note(planner, kind,
 		    "If you upgraded a client from Client SDK 3 to Client SDK 5, regenerate the "
@@ -184,7 +184,7 @@ static void note_kms_applications(struct planner *planner)
 	    "Grant your applications access to the new KMS keys with key policies or IAM "
 	    "policies.");
 	plan_note(planner, NOTE_CUTOVER,
-	    "Change your applications to use the new KMS keys. migrate.sh lists the key ARNs in "
+	    "Change your applications to use the new KMS keys. The runbook lists the key ARNs in "
 	    "its results CSV file. Key files that you created for OpenSSL or the Windows Key "
 	    "Storage Provider (KSP) don't work with KMS.");
 	if (planner->tally.symmetric > 0)
@@ -223,7 +223,7 @@ static void note_clients(struct planner *planner)
 void plan_note_cutover(struct planner *planner)
 {
 	plan_note(planner, NOTE_CUTOVER,
-	    "When migrate.sh finishes, it prints a 'localhsm verify' command. Run that command, "
+	    "When the runbook finishes, it prints a 'localhsm verify' command. Run that command, "
 	    "and review the result.");
 	note_source_only_keys(planner);
 	plan_note_registrations(planner);

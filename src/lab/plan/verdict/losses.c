@@ -41,19 +41,19 @@ static void note_keys(struct planner *planner)
 		    COUNTED(tally->templates, "key"));
 	if (tally->trusted_templates > 0)
 		plan_note(planner, NOTE_CHANGE,
-		    "migrate.sh marks %zu copied %s as trusted, but doesn't copy unwrap templates. "
-		    "As a result, a trusted key on the destination can unwrap keys with any "
-		    "attributes.",
+		    "The runbook marks %zu copied %s as trusted, but doesn't copy unwrap "
+		    "templates. As a result, a trusted key on the destination can unwrap keys with "
+		    "any attributes.",
 		    COUNTED(tally->trusted_templates, "key"));
 	else if (tally->trusted > 0 && planner->plan->source.is_twin)
 		plan_note(planner, NOTE_CHANGE,
-		    "migrate.sh marks %zu copied %s as trusted, but doesn't set an unwrap template "
-		    "to restrict the keys that a trusted key can unwrap. The inventory doesn't "
-		    "show whether the original keys have unwrap templates.",
+		    "The runbook marks %zu copied %s as trusted, but doesn't set an unwrap "
+		    "template to restrict the keys that a trusted key can unwrap. The inventory "
+		    "doesn't show whether the original keys have unwrap templates.",
 		    COUNTED(tally->trusted, "key"));
 	if (tally->unlabeled > 0)
 		plan_note(planner, NOTE_CHANGE,
-		    "The source has %zu %s without a label. When migrate.sh copies an unlabeled "
+		    "The source has %zu %s without a label. When the runbook copies an unlabeled "
 		    "key, it sets the copy's label to the key reference of the original.",
 		    COUNTED(tally->unlabeled, "key"));
 }

@@ -113,9 +113,8 @@ static void note_missing_anchors(struct planner *planner, const struct anchor_di
 	    "list-trust-anchors' on the source.%s%s",
 	    COUNTED(anchors->missing, "trust anchor"), advise_on_limit(planner, anchors),
 	    fails_verification
-		? " Consider doing this step before the migration, because "
-		  "migrate.sh and 'localhsm verify' report a failure while an anchor "
-		  "is missing."
+		? " Consider doing this step before the migration, because the runbook and "
+		  "'localhsm verify' report a failure while an anchor is missing."
 		: "");
 }
 

@@ -47,16 +47,16 @@ static void note_logins(struct planner *planner)
 
 	plan_note(planner, NOTE_PARTICIPANTS,
 	    plan_uses_existing_cluster(planner->plan)
-		? "migrate.sh needs an admin password for each cluster."
-		: "migrate.sh needs an admin password for the source cluster.");
+		? "The runbook needs an admin password for each cluster."
+		: "The runbook needs an admin password for the source cluster.");
 	if (owners.count > 0)
 		plan_note(planner, NOTE_PARTICIPANTS,
-		    "migrate.sh logs in as each key's owner to export the key, so it needs the "
+		    "The runbook logs in as each key's owner to export the key, so it needs the "
 		    "passwords of these users: %s.",
 		    name_list_text(planner, &owners));
 	if (others.count > 0)
 		plan_note(planner, NOTE_PARTICIPANTS,
-		    "migrate.sh needs the passwords of these crypto users so that it can check "
+		    "The runbook needs the passwords of these crypto users so that it can check "
 		    "their keys: %s.",
 		    name_list_text(planner, &others));
 	if (planner->plan->kind == DESTINATION_IN_PLACE)
@@ -67,7 +67,7 @@ static void note_logins(struct planner *planner)
 		    "that user's keys were lost.");
 	if (with_mfa.count > 0)
 		plan_note(planner, NOTE_PARTICIPANTS,
-		    "If migrate.sh logs in as a user who has MFA, that user must be available to "
+		    "If the runbook logs in as a user who has MFA, that user must be available to "
 		    "sign the login token. These users have MFA enabled: %s.",
 		    name_list_text(planner, &with_mfa));
 }
@@ -173,14 +173,14 @@ static void note_passwords(struct planner *planner)
 		    admin);
 	if (admins.count > 0)
 		plan_note(planner, NOTE_PASSWORDS,
-		    "Add a password to the credentials file for each admin that migrate.sh "
+		    "Add a password to the credentials file for each admin that the runbook "
 		    "creates: %s. If you prefer to create an admin yourself, exclude that admin "
 		    "with --leave-user.",
 		    name_list_text(planner, &admins));
 	if (theirs.count > 0)
 		plan_note(planner, NOTE_PASSWORDS,
 		    "Get the passwords of these crypto users, who exist only on the destination: "
-		    "%s. migrate.sh logs in as each user to list the user's keys. To skip a user, "
+		    "%s. The runbook logs in as each user to list the user's keys. To skip a user, "
 		    "specify the user name with --leave-user.",
 		    name_list_text(planner, &theirs));
 }

@@ -70,10 +70,9 @@ static void note_transport_keys(struct planner *planner, const struct plan_side 
 	if (keys.count > 0)
 		plan_note(planner, NOTE_PREREQUISITE,
 		    "Delete %zu leftover transport %s from the %s cluster, unless another "
-		    "migration "
-		    "is still running: %s. For the commands, run 'localhsm check'. You can skip "
-		    "this step if you resume the migration that created the transport keys, "
-		    "because migrate.sh deletes its own.%s",
+		    "migration is still running: %s. For the commands, run 'localhsm check'. You "
+		    "can skip this step if you resume the migration that created the transport "
+		    "keys, because the runbook deletes its own.%s",
 		    COUNTED(keys.count, "key"), plan_side_name(planner, side),
 		    name_list_text(planner, &keys),
 		    planner->plan->kind == DESTINATION_NEW_CLONE
@@ -164,9 +163,8 @@ static void note_inconsistency(struct planner *planner, const struct plan_side *
 		return;
 	if (plan->kind == DESTINATION_IN_PLACE) {
 		why = "AWS creates the new HSMs from a backup, which might contain the data of "
-		      "only one HSM. Data that exists only on the other HSMs can then be lost. "
-		      "migrate.sh won't "
-		      "start until the HSMs are consistent.";
+		      "only one HSM. Data that exists only on the other HSMs can then be lost. The "
+		      "runbook won't start until the HSMs are consistent.";
 		plan->needs_repair = true;
 	} else if (plan->kind == DESTINATION_NEW_CLONE) {
 		why = "A backup might contain the data of only one HSM. Data that exists only on "
@@ -218,8 +216,8 @@ static const char *describe_label_impact(const struct plan *plan, size_t recreat
 		       "(U+FFFD), so applications won't find the key by its original label. Change "
 		       "the key's label on the source, and update your applications to use the new "
 		       "label.";
-	return "The keys keep their labels. However, if a label contains invalid UTF-8, migrate.sh "
-	       "and 'localhsm verify' can't confirm that it was copied exactly.";
+	return "The keys keep their labels. However, if a label contains invalid UTF-8, the "
+	       "runbook and 'localhsm verify' can't confirm that it was copied exactly.";
 }
 
 static void note_inexact_labels(struct planner *planner)
@@ -286,7 +284,7 @@ static void note_in_place(struct planner *planner)
 		plan_note(planner, NOTE_PREREQUISITE,
 		    "If a KMS key store is connected to the cluster, disconnect it, and have an "
 		    "admin set a new password for " KMS_USER
-		    ". AWS doesn't require this step, but migrate.sh needs the password to check "
+		    ". AWS doesn't require this step, but the runbook needs the password to check "
 		    "the keys in the key store.");
 }
 
@@ -353,9 +351,9 @@ static void note_quotas(struct planner *planner)
 		    "The migration needs %zu HSMs in one cluster, which exceeds the quota for HSMs "
 		    "per cluster. %s",
 		    most,
-		    has_extra_hsm ? "migrate.sh temporarily adds one HSM to the source cluster to "
-				    "trigger a backup. To use a recent backup instead, pass its "
-				    "ID to migrate.sh with --backup-id."
+		    has_extra_hsm ? "The runbook temporarily adds one HSM to the source cluster to "
+				    "trigger a backup. To use a recent backup instead, pass its ID "
+				    "to migrate.sh with --backup-id."
 				  : "Raise the quota with 'localhsm set quota-hsms-per-cluster'.");
 }
 
@@ -373,7 +371,7 @@ static void note_new_cluster(struct planner *planner)
 	if (plan->kind == DESTINATION_NEW_CLUSTER)
 		plan_note(planner, NOTE_PREREQUISITE,
 		    "Decide which certificate authority (CA) signs the new cluster's certificate. "
-		    "By default, migrate.sh creates a CA, and stores the CA's private key "
+		    "By default, the runbook creates a CA, and stores the CA's private key "
 		    "unencrypted in ca-real/customerCA.key, in the directory that contains "
 		    "migrate.sh. Anyone who has that key can issue certificates that the cluster's "
 		    "clients trust, so move the key to secure offline storage after the migration. "
@@ -382,8 +380,8 @@ static void note_new_cluster(struct planner *planner)
 		plan_note(planner, NOTE_PREREQUISITE,
 		    "Make sure that you have the cloudhsm:DeleteHsm permission. The example policy "
 		    "for power users in the AWS CloudHSM User Guide doesn't include this "
-		    "permission. Without the permission, migrate.sh can't delete the temporary HSM "
-		    "that it adds to the source, and AWS continues to bill you for that HSM.");
+		    "permission. Without the permission, the runbook can't delete the temporary "
+		    "HSM that it adds to the source, and AWS continues to bill you for that HSM.");
 		plan_note(planner, NOTE_PREREQUISITE,
 		    "Have the source's CA certificate (customerCA.crt) ready, because clients need "
 		    "it to connect to the clone.");

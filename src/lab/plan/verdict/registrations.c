@@ -49,7 +49,7 @@ static void note_users(struct planner *planner)
 		plan_note(planner, NOTE_CUTOVER,
 		    "These users must register a signing key on the destination with 'user "
 		    "change-quorum token-sign register': %s. If you provide a user's private key "
-		    "with --signing-keys, migrate.sh registers the signing key for that user.",
+		    "with --signing-keys, the runbook registers the signing key for that user.",
 		    name_list_text(planner, &signers));
 	if (with_mfa.count > 0)
 		plan_note(planner, NOTE_CUTOVER,
@@ -278,8 +278,8 @@ void plan_note_cutover_participants(struct planner *planner)
 	if (signers.count > 0)
 		plan_note(planner, NOTE_PARTICIPANTS,
 		    "These users must be available at cutover to register a signing key on the "
-		    "destination: %s. If you provide a user's private key with --signing-keys, "
-		    "migrate.sh performs this step for that user.",
+		    "destination: %s. If you provide a user's private key with --signing-keys, the "
+		    "runbook performs this step for that user.",
 		    name_list_text(planner, &signers));
 	note_additional_admins(planner);
 	if (with_mfa.count > 0)

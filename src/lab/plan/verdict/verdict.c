@@ -85,9 +85,9 @@ static void note_test_signatures(struct planner *planner)
 	}
 	if (keys.count > 0)
 		plan_note(planner, NOTE_METHOD,
-		    "Each copied signing key signs a test message on the destination, so that "
-		    "migrate.sh can verify the signature with the original's public key. This "
-		    "affects %zu %s: %s.",
+		    "Each copied signing key signs a test message on the destination, so that the "
+		    "runbook can verify the signature with the original's public key. This affects "
+		    "%zu %s: %s.",
 		    COUNTED(keys.count, "key"), name_list_text(planner, &keys));
 }
 
@@ -96,24 +96,23 @@ static void note_method(struct planner *planner)
 	static const char *const methods[] = {
 	    [DESTINATION_CLONE] =
 		"The destination is a clone of the source (a cluster restored from its backup), so "
-		"migrate.sh replicates the users and keys that the clone is missing.",
+		"the runbook replicates the users and keys that the clone is missing.",
 	    [DESTINATION_CLUSTER] =
 		"The destination is not a clone of the source (a cluster restored from its "
-		"backup), so migrate.sh re-creates the users and copies each key separately.",
-	    [DESTINATION_NEW_CLONE] = "migrate.sh backs up the source, and restores the backup to "
+		"backup), so the runbook re-creates the users and copies each key separately.",
+	    [DESTINATION_NEW_CLONE] = "The runbook backs up the source, and restores the backup to "
 				      "a new cluster (a clone).",
-	    [DESTINATION_NEW_CLUSTER] = "migrate.sh creates an empty cluster, re-creates the "
+	    [DESTINATION_NEW_CLUSTER] = "The runbook creates an empty cluster, re-creates the "
 					"users, and copies each key separately.",
 	    [DESTINATION_IN_PLACE] =
-		"migrate.sh asks AWS to change the cluster's HSM type in place, and AWS replaces "
+		"The runbook asks AWS to change the cluster's HSM type in place, and AWS replaces "
 		"the HSMs one at a time. Alternatively, you can restore a backup to a new cluster "
 		"(a clone), which leaves the source unchanged. To migrate to a clone, run "
 		"'localhsm plan' again with --region. With --region, the destination is always a "
 		"new cluster, even if you specify the current Region.",
-	    [DESTINATION_KMS] =
-		"migrate.sh wraps each secret or private key, and imports it into "
-		"a separate KMS key. For each import, it creates a temporary wrapping "
-		"key on the source, and then deletes that key.",
+	    [DESTINATION_KMS] = "The runbook wraps each secret or private key, and imports it into "
+				"a separate KMS key. For each import, it creates a transport key "
+				"on the source, and then deletes that key.",
 	};
 	const struct plan *plan = planner->plan;
 
@@ -125,7 +124,7 @@ static void note_method(struct planner *planner)
 	note_test_signatures(planner);
 	if (plan->kind != DESTINATION_KMS && plan->kind != DESTINATION_IN_PLACE)
 		plan_note(planner, NOTE_METHOD,
-		    "If the destination isn't in the client host's cloudhsm-cli.cfg, migrate.sh "
+		    "If the destination isn't in the client host's cloudhsm-cli.cfg, the runbook "
 		    "saves a copy of that file and adds the destination. All cloudhsm-cli commands "
 		    "on that host then need --cluster-id.");
 	if (plan_carries_all_keys(plan) && plan->n_keys < plan->total_keys)
@@ -167,12 +166,12 @@ static void note_new_destination(struct planner *planner)
 		    "The cluster has the same network type as the source.");
 	if (plan->n_tags > 0)
 		plan_note(planner, NOTE_DESTINATION,
-		    "migrate.sh copies %zu %s from the source to the new cluster.",
+		    "The runbook copies %zu %s from the source to the new cluster.",
 		    COUNTED(plan->n_tags, "tag"));
 	if (planner->tally.dropped_tags > 0)
 		plan_note(planner, NOTE_DESTINATION,
 		    "One of the source's tags isn't copied, because the source has the maximum "
-		    "number of tags and migrate.sh must add one of its own.");
+		    "number of tags and the runbook must add one of its own.");
 }
 
 static void note_existing_destination(struct planner *planner)
@@ -203,7 +202,7 @@ static void note_existing_destination(struct planner *planner)
 	if (users.count + keys.count == 0)
 		return;
 	plan_note(planner, NOTE_DESTINATION,
-	    "migrate.sh doesn't change users or keys that exist only on the destination.");
+	    "The runbook doesn't change users or keys that exist only on the destination.");
 	if (plan->kind == DESTINATION_CLONE)
 		plan_note(planner, NOTE_DESTINATION,
 		    "Review the users and keys that exist only on the clone. They might have been "
@@ -304,7 +303,7 @@ static void note_downtime(struct planner *planner)
 		    "clone.");
 	else if (kind == DESTINATION_IN_PLACE)
 		plan_note(planner, NOTE_DOWNTIME,
-		    "By default, migrate.sh requires you to disconnect any KMS key store before "
+		    "By default, the runbook requires you to disconnect any KMS key store before "
 		    "you collect the inventory. The keys in the key store are unavailable until "
 		    "you reconnect it after the migration. To leave the key store connected, pass "
 		    "--allow-connected-key-store to migrate.sh.");
