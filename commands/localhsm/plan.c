@@ -123,8 +123,9 @@ static const struct option_spec options[] = {
     [OPT_LEAVE_USER] = {.name = "leave-user",
 	.type = OPTION_LIST,
 	.metavar = "USERNAME",
-	.help = "Exclude these users from the migration. For example, you can exclude an admin "
-		"that you plan to create yourself"},
+	.help = "Exclude these users from the migration, but not their keys. For example, you can "
+		"exclude an admin that you plan to create yourself. An in-place migration or a new "
+		"clone still includes every user"},
     [OPT_OUTPUT] = OUTPUT_OPTION(formats),
     [OPT_CHECK] = {.name = "check",
 	.type = OPTION_FLAG,

@@ -240,7 +240,8 @@ static void report_gaps(struct verification *verification)
 	if (lacks_other_user)
 		verify_unchecked(verification,
 		    "The inventory is missing the key lists of some users. Verification doesn't "
-		    "require those lists, because the plan doesn't migrate those users.");
+		    "require those lists, because the plan excludes those users or doesn't migrate "
+		    "them.");
 }
 
 /*
