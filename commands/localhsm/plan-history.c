@@ -23,7 +23,7 @@ static bool contains(const struct bytes *text, const char *part)
 }
 
 /*
- * Returns true if the log records a change to a cluster. migrate.sh logs "TIME Change N: COMMAND"
+ * Returns true if the log records a change to a cluster. The runbook logs "TIME Change N: COMMAND"
  * before each change. To be safe, an unreadable log also counts as a change.
  */
 static bool log_has_change(const char *directory, const char *name)
@@ -69,7 +69,7 @@ static bool has_run_made_changes(const char *directory)
 
 /*
  * Returns true if the earlier plan was to change the cluster's HSM type in place, and the cluster
- * now has the new type. This detects a migration that was done without migrate.sh, for example in
+ * now has the new type. This detects a migration that was done without the runbook, for example in
  * the AWS console.
  */
 static bool was_migrated_in_place(const struct bytes *earlier_plan, const struct plan *new_plan)

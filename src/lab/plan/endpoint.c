@@ -72,7 +72,7 @@ void plan_find_assumed_settings(struct planner *planner)
 }
 
 /*
- * Copies the source's tags to the plan, and reserves one tag for migrate.sh. Skips tags that start
+ * Copies the source's tags to the plan, and reserves one tag for the runbook. Skips tags that start
  * with "aws:", because users can't set them.
  */
 static void copy_tags(struct planner *planner)

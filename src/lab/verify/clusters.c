@@ -85,7 +85,7 @@ static bool has_runbook_tag(const struct listed_cluster *cluster)
 
 /*
  * If the inventory describes exactly one cluster besides the source, returns that cluster's ID.
- * Otherwise, returns NULL. If 'needs_tag' is true, only clusters that migrate.sh tagged are
+ * Otherwise, returns NULL. If 'needs_tag' is true, only clusters that the runbook tagged are
  * considered.
  */
 static const char *find_only_other(const struct verification *verification, bool needs_tag)

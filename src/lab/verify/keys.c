@@ -262,7 +262,7 @@ static void judge_copy(struct verification *verification, const struct planned_k
 }
 
 /*
- * Returns true if migrate.sh compared the key material of a key and its copy. The runbook may have
+ * Returns true if the runbook compared the key material of a key and its copy. The runbook may have
  * done so even if it then marked the key as failed, for example because the key's quorum approvers
  * had no signing keys.
  */
@@ -286,7 +286,7 @@ static bool plan_has_compared(
 
 /*
  * Returns the verification result for a key that was restored from a backup, replicated, or
- * migrated in place. For these methods, migrate.sh can compare only key check values and public
+ * migrated in place. For these methods, the runbook can compare only key check values and public
  * keys.
  */
 static enum final_state judge_exact_copy(
@@ -302,7 +302,7 @@ static enum final_state judge_exact_copy(
 	}
 	/*
 	 * A rehearsal uses dummy keys, so they can't be compared with the real keys in the plan. If
-	 * it was an in-place migration, rely on migrate.sh instead, which compared the keys before
+	 * it was an in-place migration, rely on the runbook instead, which compared the keys before
 	 * and after. If 'detail' isn't empty, the runbook was resumed and couldn't compare them.
 	 */
 	return is_in_place(&verification->plan) && !verification->knows_material && key->copy &&
@@ -315,7 +315,7 @@ static enum final_state judge_exact_copy(
 
 /*
  * Returns the verification result for a key whose material can't be compared using the saved key
- * lists. The result is based on the comparison that migrate.sh recorded in its results file.
+ * lists. The result is based on the comparison that the runbook recorded in its results file.
  */
 static enum final_state judge_by_runbook_result(struct verification *verification,
     const struct planned_key *key, struct row *row, struct tally *tally)
@@ -503,7 +503,7 @@ static void judge_waived_key(struct verification *verification, const struct pla
 }
 
 /*
- * Fails a clone's key if its original was deleted before migrate.sh could verify the copy. The
+ * Fails a clone's key if its original was deleted before the runbook could verify the copy. The
  * backup may have restored a key that was revoked.
  */
 static void check_deleted_original(

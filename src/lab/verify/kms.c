@@ -14,7 +14,7 @@ static const char *skip_text(const char *text, const char *beginning)
 }
 
 /*
- * Returns the CloudHSM key reference in a KMS key's description, or 0 if there is none. migrate.sh
+ * Returns the CloudHSM key reference in a KMS key's description, or 0 if there is none. The runbook
  * writes descriptions in the format "CloudHSM key 0xREF of CLUSTER-ID (...): LABEL".
  */
 static uint64_t described_reference(const struct verification *verification, const char *text)
@@ -126,7 +126,7 @@ static void keep_best_match(struct planned_key *key, struct kms_key *candidate)
 
 /*
  * Matches each key in the migration plan with a KMS key, using the key reference in the KMS key's
- * description. If the description was edited, uses the ARN that migrate.sh recorded instead.
+ * description. If the description was edited, uses the ARN that the runbook recorded instead.
  */
 void verify_pair_kms_keys(struct verification *verification)
 {

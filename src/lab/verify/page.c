@@ -351,7 +351,7 @@ static enum result section_of(const struct row *row)
  * Returns true if a key's result belongs in this section of the report.
  *
  * Plain text has no collapsible sections, so it omits verified keys that have no notes. Every key
- * that migrate.sh verified has a routine note, so those keys are shown only if the copy has
+ * that the runbook verified has a routine note, so those keys are shown only if the copy has
  * stricter attributes than the original.
  */
 static bool is_shown(const struct page *page, const struct row *row, enum result section)

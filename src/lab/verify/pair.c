@@ -6,7 +6,7 @@
 
 enum purpose {
 	ANY_KEY,
-	/* Match a key only with the copy that migrate.sh recorded in its results file. */
+	/* Match a key only with the copy that the runbook recorded in its results file. */
 	KEY_IN_RESULTS,
 	/* Match only keys whose label and key reference are their only known attributes. */
 	LABEL_ONLY_KEY,

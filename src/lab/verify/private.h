@@ -32,7 +32,7 @@ struct json;
 	"to a clone of its current cluster."
 
 /*
- * One row of the results file that migrate.sh writes. The row identifies a key's copy, and records
+ * One row of the results file that the runbook writes. The row identifies a key's copy, and records
  * how the copy was verified.
  */
 struct runbook_result {
@@ -184,7 +184,7 @@ enum final_state {
 	STATE_FAILED, /* The input files show that the key or user wasn't migrated correctly. */
 	/* The destination's inventory confirms that the copy is correct. */
 	STATE_VERIFIED,
-	/* The attributes match, and migrate.sh or 'localhsm plan' compared the key material. */
+	/* The attributes match, and the runbook or 'localhsm plan' compared the key material. */
 	STATE_VERIFIED_BY_RUNBOOK,
 	/* The attributes match, but there is too little data to compare the key material. */
 	STATE_UNVERIFIABLE,
@@ -407,7 +407,7 @@ MUST_CHECK int verify_read_lists(struct verification *verification, struct error
  */
 void verify_find_source(struct verification *verification);
 /*
- * Reads the results file from migrate.sh, and its record of a clone. Sets *new_cluster to the ID of
+ * Reads the runbook's results file, and its record of a clone. Sets *new_cluster to the ID of
  * the cluster that the runbook created, or to NULL.
  */
 MUST_CHECK int verify_read_results(

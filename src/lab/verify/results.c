@@ -1,5 +1,5 @@
 /*
- * Reads the files that migrate.sh saves in the plan's directory: the results CSV, the new
+ * Reads the files that the runbook saves in the plan's directory: the results CSV, the new
  * cluster's ID, and the users that a new clone inherited.
  */
 #include "lab/verify/private.h"
@@ -197,7 +197,7 @@ static int read_created_clone(
 }
 
 /*
- * Returns true if the path ends with 'name', optionally followed by a number. migrate.sh numbers
+ * Returns true if the path ends with 'name', optionally followed by a number. The runbook numbers
  * its output directories when it is run again, as in "lists-real-2".
  */
 static bool has_name(const char *path, const char *name)

@@ -1,6 +1,6 @@
 /*
  * Finds existing copies of the source's keys on the destination, using the same criteria as
- * migrate.sh.
+ * the runbook.
  */
 #include "lab/plan/private.h"
 
@@ -86,7 +86,7 @@ static enum copy_state compare_copy(const struct planner *planner, const struct 
 }
 
 /*
- * Returns true if the destination key has a label. migrate.sh finds copies by label, so it can't
+ * Returns true if the destination key has a label. The runbook finds copies by label, so it can't
  * recognize an unlabeled key as a copy.
  */
 static bool has_label(void *context, const struct key_round *round UNUSED, size_t copy)

@@ -9,7 +9,7 @@
 #include "lab/plan/words.h"
 #include "lab/twin.h"
 
-/* The version of the plan.json format. migrate.sh rejects any other version. */
+/* The version of the plan.json format. The runbook rejects any other version. */
 #define FORMAT 1
 
 #define TYPE_OF_BOOL REPLY_BOOL
@@ -58,7 +58,7 @@ static void put_attributes(struct json_writer *out, const struct key_record *key
 	IF(key->possible_copy != 0, REFERENCE, "may-be-same-as", key->possible_copy)
 
 /*
- * Each key includes its attributes, shared users, and quorum values, so that migrate.sh and
+ * Each key includes its attributes, shared users, and quorum values, so that the runbook and
  * 'localhsm verify' can later compare them with the actual keys.
  */
 #define KEY_COLUMNS(X, IF)                                                                         \

@@ -1,5 +1,5 @@
 /*
- * Lists the cutover steps, in the order in which the user performs them after migrate.sh finishes.
+ * Lists the cutover steps, in the order in which the user performs them after the runbook finishes.
  */
 #include "lab/plan/private.h"
 

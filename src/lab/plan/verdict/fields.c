@@ -198,7 +198,7 @@ static const struct field {
 
 /*
  * Returns true if there is too little data to tell whether the migration preserves a cluster
- * setting. In some cases, no data is needed. For example, migrate.sh copies the source's network
+ * setting. In some cases, no data is needed. For example, the runbook copies the source's network
  * settings to a new cluster, and moving to another Region always changes the subnets.
  */
 static bool is_unknown(const struct planner *planner, const struct field *field)

@@ -210,7 +210,8 @@ static bool adds_subject(const struct planner *planner, const struct check_findi
 }
 
 /*
- * Returns true if migrate.sh resolves the finding as a side effect, for example by adding an admin.
+ * Returns true if the runbook resolves the finding as a side effect, for example by adding an
+ * admin.
  */
 static bool is_resolved_by_script(const struct planner *planner, enum rule_id rule)
 {

@@ -1,11 +1,11 @@
-/* Determines who must be available during the migration, and whose passwords migrate.sh needs. */
+/* Determines who must be available during the migration, and whose passwords the runbook needs. */
 #include "lab/plan/private.h"
 
 #include "localhsm/api-kms.h"
 #include "localhsm/quorum.h"
 
 /*
- * Returns true if migrate.sh logs in as this user to list keys. Only a key's owner can see all of
+ * Returns true if the runbook logs in as this user to list keys. Only a key's owner can see all of
  * its attributes, so the runbook logs in as every crypto user.
  */
 static bool lists_keys(const struct planner *planner UNUSED, const struct plan_user *user)

@@ -340,9 +340,10 @@ static void note_quotas(struct planner *planner)
 	note_quota(
 	    planner, &planner->quotas, plan->destination.region, 1, plan->destination.n_hsms);
 	/*
-	 * To trigger a backup, migrate.sh temporarily adds an HSM to the source cluster. It deletes
-	 * that HSM before it creates the new cluster's HSMs, so the quota check above is sufficient
-	 * within one Region. If the source is in another Region, check that Region's quota too.
+	 * To trigger a backup, the runbook temporarily adds an HSM to the source cluster. It
+	 * deletes that HSM before it creates the new cluster's HSMs, so the quota check above is
+	 * sufficient within one Region. If the source is in another Region, check that Region's
+	 * quota too.
 	 */
 	if (has_extra_hsm && plan_changes_region(plan))
 		note_quota(planner, &planner->source_quotas, plan->source.region, 0, 1);
@@ -409,7 +410,7 @@ static void note_key_policy(struct planner *planner)
 }
 
 /*
- * Tells the user not to create keys during the migration. This is a requirement of migrate.sh, not
+ * Tells the user not to create keys during the migration. This is a requirement of the runbook, not
  * of AWS.
  */
 static void note_freeze(struct planner *planner)

@@ -134,7 +134,7 @@ static void note_method(struct planner *planner)
 		    COUNTED(plan->total_keys - plan->n_keys, "key"));
 }
 
-/* Describes the settings of the cluster that migrate.sh creates. */
+/* Describes the settings of the cluster that the runbook creates. */
 static void note_new_destination(struct planner *planner)
 {
 	const struct plan *plan = planner->plan;
