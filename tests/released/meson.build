@@ -12,13 +12,13 @@ if has_java
   released_env += {'LOCALHSM_TEST_JAR': jce[0].full_path()}
 endif
 
-# The default test run only opens the files from each release. The 'thorough' suite also loads their snapshots and makes
-# new changes.
+# The default test run only opens the files from each release. The 'thorough' suite also loads their snapshots, makes
+# new changes, and finishes the slow migrations.
 foreach name, option : {'released/released': '-k', 'released/released/further': '--except'}
   test(name, python, args: [files('released.py'), option, 'test_files_answer'],
     depends: [programs, pkcs11_module, openssl_libraries, has_java ? jce : []],
-    env: released_env, suite: ['robust', option == '-k' ? [] : 'thorough'], timeout: 180, priority: 10)
+    env: released_env, suite: ['robust', option == '-k' ? [] : 'thorough'], timeout: 600, priority: 10)
 endforeach
 test('released/shared', python, args: files('shared.py'),
   depends: [programs, pkcs11_module, openssl_libraries, has_java ? jce : []],
-  env: released_env, suite: 'postgres', timeout: 240, priority: 5)
+  env: released_env, suite: 'postgres', timeout: 900, priority: 5)

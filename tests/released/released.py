@@ -66,7 +66,11 @@ class ReleasedEstate(Estate):
                           "OPENSSL_MODULES": self.link(PROVIDER, "modules")}
         os.rmdir(self.work)
         shutil.copytree(os.path.join(stored, "work"), self.work)
-        shutil.copytree(os.path.join(stored, "client-etc"), os.path.join(self.client, "etc"))
+        self.restore_client(stored)
+
+    def restore_client(self, stored):
+        """Copies the client's configuration from the archive, and replaces its placeholders."""
+        shutil.copytree(os.path.join(stored, "client-etc"), os.path.join(self.client, "etc"), dirs_exist_ok=True)
         for path in glob.glob(os.path.join(self.client, "etc", "*.cfg")):
             with open(path, encoding="utf-8") as file:
                 text = file.read().replace("CLIENT/", self.client + "/").replace("ESTATE/", self.dir + "/")
@@ -104,6 +108,9 @@ class Archive:
 
     ARCHIVE = None
     ANSWERS = 0
+    # The estates whose recorded commands finish a migration, which is too slow to repeat in every test. The first
+    # command of each one only shows the state in which the runbook was killed.
+    SLOW = frozenset()
 
     @classmethod
     def setUpClass(cls):
@@ -128,6 +135,12 @@ class Archive:
         estate.lab_command("snapshot", "load", os.path.join(self.stored, name, "estate.snapshot"))
         return estate
 
+    def check_rows(self, estate, name):
+        """Verifies the MAC of every row, by loading a snapshot into an empty estate. Saving one verifies nothing."""
+        snapshot = os.path.join(estate.dir, "checked.snapshot")
+        estate.lab_command("snapshot", "save", snapshot)
+        self.without_estate(name, "checked").lab_command("snapshot", "load", snapshot)
+
     def compare(self, estate, asked):
         if any(word in " ".join(asked["words"]) for word, library in LIBRARY_BY_WORD.items() if not library):
             self.skipTest("the library was not built")
@@ -138,12 +151,13 @@ class Archive:
         self.assertEqual(text, corrected(asked["words"], asked["stdout"]), result.stderr)
         self.assertEqual(result.status, asked["status"], result.stderr)
 
-    def compare_all(self, opened):
+    def compare_all(self, opened, finish=()):
+        """Opens every estate, and runs its commands. A SLOW estate runs only its first, unless it is in 'finish'."""
         count = 0
         for name in self.names:
             estate = opened(name)
             count += len(estate.answers)
-            for asked in estate.answers:
+            for asked in estate.answers[:1] if name in self.SLOW and name not in finish else estate.answers:
                 with self.subTest(estate=name, words=asked["words"], env=asked["env"]):
                     self.compare(estate, asked)
         self.assertEqual(count, self.ANSWERS)
@@ -164,8 +178,10 @@ class Version050Test(Archive, LabTest):
 
     ARCHIVE = "version-0.5.0.tar.xz"
     ANSWERS = 20
-    # Four migrations take too long for the default tests. The snapshots have the same contents as the files.
-    test_files_answer_as_they_did = None
+    SLOW = frozenset({"killed_clone", "killed_create", "killed_kms", "killed_unwrap"})
+
+    def test_current_runbook_finishes_the_migrations(self):
+        self.compare_all(lambda name: self.of_files(name, "finished"), finish=self.SLOW)
 
 
 class Version040Test(Archive, LabTest):
@@ -239,8 +255,7 @@ class Schema9Test(Archive, LabTest):
         estate.lab_command("kms", "replicate-key", "--key-id", key, "--replica-region", "eu-west-1")
         old = estate.lab_command("kms", "describe-key", "--key-id", "alias/rotated").answer["KeyMetadata"]
         self.assertEqual((old["MultiRegion"], old["KeyManager"]), (False, "CUSTOMER"))
-        # Saving a snapshot verifies the MAC of every row.
-        estate.lab_command("snapshot", "save", "both")
+        self.check_rows(estate, "kms")
 
 
 class Schema4Test(Archive, LabTest):

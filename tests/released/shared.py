@@ -2,6 +2,8 @@
 """Moves each estate from an earlier release to PostgreSQL and back, and checks its recorded output in both places.
 
 It also restores the archived PostgreSQL dumps (estate.sql), and connects to them with their invitation.json files.
+To save time, only one of the killed migrations is finished, from its dump. Set LOCALHSM_TEST_FULL_SIZE=1 to finish all
+of them in every test.
 """
 
 import os
@@ -10,6 +12,8 @@ import lab
 import postgres
 import released
 import sharing
+
+FULL_SIZE = os.environ.get("LOCALHSM_TEST_FULL_SIZE")
 
 
 class Shared(released.Archive):
@@ -50,6 +54,9 @@ class Shared(released.Archive):
         estate.lab_command("snapshot", "load", snapshot)
         return estate
 
+    def compare_all(self, opened, finish=()):
+        super().compare_all(opened, self.SLOW if FULL_SIZE else finish)
+
     def test_files_answer_as_they_did(self):
         self.compare_all(self.of_shared_files)
 
@@ -57,13 +64,16 @@ class Shared(released.Archive):
         self.compare_all(self.of_way_back)
 
     def test_snapshots_produce_the_recorded_output(self):
-        if not os.environ.get("LOCALHSM_TEST_FULL_SIZE"):
+        if not FULL_SIZE:
             self.skipTest("it needs LOCALHSM_TEST_FULL_SIZE=1")
         self.compare_all(self.of_shared_snapshot)
 
 
 class Dumped(Shared):
     """Tests an archive that also contains a PostgreSQL dump of each estate."""
+
+    # The SLOW estates whose migrations are always finished from their dumps.
+    FINISH = ()
 
     def of_dump(self, name):
         """Restores a dump and joins it. The invitation has user 'lab', a database named 'name', and no host."""
@@ -75,11 +85,31 @@ class Dumped(Shared):
         estate.variables["PGHOST"] = self.server.dir
         estate.lab_command("join", os.path.join(self.stored, name, "invitation.json"))
         self.assertFalse(os.path.exists(estate.database()))
+        self.check_rows(estate, name)
         return estate
 
     def test_dumps_produce_the_recorded_output(self):
         self.server.sql("CREATE ROLE lab LOGIN")
-        self.compare_all(self.of_dump)
+        self.compare_all(self.of_dump, self.FINISH)
+
+
+class Version050Test(Dumped, lab.LabTest):
+    ARCHIVE, ANSWERS = released.Version050Test.ARCHIVE, released.Version050Test.ANSWERS
+    SLOW = released.Version050Test.SLOW
+    FINISH = ("killed_unwrap",)
+
+    def of_way_back(self, name):
+        estate = super().of_way_back(name)
+        if name == "known_keys":
+            # The recorded `localhsm apply` expects the client's certificate storage option. `localhsm leave` removes
+            # that option along with the cluster, and a snapshot doesn't contain the client's configuration.
+            estate.restore_client(os.path.join(self.stored, name))
+        return estate
+
+
+class Version040Test(Dumped, lab.LabTest):
+    ARCHIVE, ANSWERS = released.Version040Test.ARCHIVE, released.Version040Test.ANSWERS
+    SLOW = frozenset({"killed_create", "killed_unwrap"})
 
 
 class Version030Test(Dumped, lab.LabTest):
