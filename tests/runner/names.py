@@ -4,6 +4,8 @@ usage: names.py tests BUILD FEATURE       Prints the names of a feature's tests.
        names.py targets BUILD TEST...     Prints the Ninja targets that the tests need.
        names.py check BUILD TEST...       Checks the names and the lists. The TESTs are the list 'unsanitized'.
        names.py check BUILD --partial     Checks only the names, for a build that omits some tests.
+
+Both forms of 'check' also require each directory of transcripts to be a default test.
 """
 
 import fnmatch
@@ -16,6 +18,8 @@ import sys
 TESTS = pathlib.Path(__file__).resolve().parents[1]
 # The variables named *_tests in these scripts are lists of tests.
 SCRIPTS = TESTS.parent / "scripts/test", TESTS / "runner/release.sh"
+# The default tests are those that are in none of these suites.
+OTHER_SUITES = {f"localhsm:{suite}" for suite in ("thorough", "static", "postgres", "browser")}
 
 
 def introspect(build, subject):
@@ -64,6 +68,14 @@ def name_faults(build):
         yield f"The test {name} belongs to no feature. Add it to tests/features.txt."
 
 
+def transcript_faults(build):
+    """The default tests must run every cloudhsm-cli command, so they must include every directory of transcripts."""
+    default = {test["name"] for test in introspect(build, "tests") if OTHER_SUITES.isdisjoint(test["suite"])}
+    for name in sorted({f"transcripts/{path.parent.name}" for path in TESTS.glob("transcripts/*/*.in")} - default):
+        yield (f"The default tests don't run tests/{name}. Register it in tests/transcripts/meson.build, outside the "
+               "suites 'thorough', 'static', 'postgres', and 'browser'.")
+
+
 def listed_tests(unsanitized):
     """Yields (list, name or pattern) for each entry in the lists of tests, except for features.txt."""
     yield from (("The list 'unsanitized'", name) for name in unsanitized)
@@ -89,10 +101,12 @@ def list_faults(build, unsanitized):
 
 
 def check(build, *unsanitized):
+    faults = [*name_faults(build), *transcript_faults(build)]
     if unsanitized == ("--partial",):
         print("skipped: this build omits some tests, so the lists of tests can't be checked")
-        return "\n".join(name_faults(build)) or 0
-    return "\n".join([*name_faults(build), *list_faults(build, unsanitized)]) or 0
+    else:
+        faults += list_faults(build, unsanitized)
+    return "\n".join(faults) or 0
 
 
 def print_tests(build, feature):

@@ -10,6 +10,7 @@ import sys
 import tempfile
 import unittest
 
+import names
 import packages
 import restrict_path
 import stub_packages
@@ -229,6 +230,33 @@ class NamedTestsTest(unittest.TestCase):
         self.assertEqual(["build", "static", "test"], self.groups_for("checks/lint/flake8"))
         self.assertEqual(["browser", "build", "postgres", "test"],
                          self.groups_for("browser/status_page", "postgres/page"))
+
+
+class TranscriptDirectoriesTest(unittest.TestCase):
+    def check(self, *suites):
+        """Runs `names.py check` on a mock build that has 'transcripts/wrap' in these suites, or nowhere if none."""
+        tests = [{"name": f"transcripts/{path.name}", "suite": ["localhsm:transcripts"]}
+                 for path in (names.TESTS / "transcripts").iterdir() if any(path.glob("*.in")) and path.name != "wrap"]
+        if suites:
+            tests.append({"name": "transcripts/wrap", "suite": [f"localhsm:{suite}" for suite in suites]})
+        with tempfile.TemporaryDirectory() as build:
+            pathlib.Path(build, "meson-info").mkdir()
+            pathlib.Path(build, "meson-info/intro-tests.json").write_text(json.dumps(tests))
+            done = subprocess.run([sys.executable, names.__file__, "check", build, "--partial"], capture_output=True,
+                                  text=True, check=False)
+        return done.returncode, done.stderr.partition(". ")[0]
+
+    def test_a_directory_in_the_default_tests_passes(self):
+        self.assertEqual((0, ""), self.check("transcripts", "long"))
+
+    def test_an_unregistered_directory_fails(self):
+        self.assertEqual((1, "The default tests don't run tests/transcripts/wrap"), self.check())
+
+    def test_a_directory_in_another_suite_fails(self):
+        for suite in "thorough", "static", "postgres", "browser":
+            with self.subTest(suite=suite):
+                self.assertEqual((1, "The default tests don't run tests/transcripts/wrap"),
+                                 self.check("transcripts", suite))
 
 
 class ReleaseTest(unittest.TestCase):

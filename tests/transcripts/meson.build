@@ -1,6 +1,6 @@
 # Defines one test for each folder of transcripts. The crypto and wrap folders are slow, so they are in the 'long'
 # suite. Sanitizer runs lose nothing by skipping them, because the unit tests cover the same code. Keep every folder
-# out of the 'thorough' suite, so that the default tests run every command.
+# out of the 'thorough' suite, so that the default tests run every command. The test runner/names enforces this.
 
 transcript_folders = []
 foreach noun : ['classic', 'cluster', 'cloudhsm_mgmt_util', 'configure', 'control-plane', 'crypto', 'key', 'key_mgmt_util',
