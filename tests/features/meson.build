@@ -112,10 +112,16 @@ other_targets = {
   'strict/leniencies': openssl_libraries,
 }
 
+# These tests read the command tables through tests/lib/advice.py or tests/lib/tables.py, so they need the programs that
+# dump the tables.
+table_readers = ['check/rules']
+
+# Every test depends on the PKCS #11 library, because the programs can find it in the build directory by themselves.
 foreach script, suites : feature_tests
+  reads_tables = script in table_readers
   test('features' / script, python, args: files(script + '.py'),
-    depends: [tested, dumps, pkcs11_module, other_targets.get(script, [])],
-    env: test_env + table_env + {'LOCALHSM_TEST_PKCS11': pkcs11_module.full_path()},
+    depends: [tested, reads_tables ? dumps : [], pkcs11_module, other_targets.get(script, [])],
+    env: test_env + (reads_tables ? table_env : {}) + {'LOCALHSM_TEST_PKCS11': pkcs11_module.full_path()},
     suite: ['features', suites, 'long' in suites ? 'thorough' : []], timeout: 300,
     priority: 'long' in suites ? 10 : 0)
 endforeach
