@@ -30,7 +30,8 @@ unit_tests = {
   'luna': ['appliance'],
   'partition': ['approval', 'attribute', 'audit', 'audit-quorum', 'key', 'key-admission', 'key-damage',
     'key-protection', 'key-quorum', 'limited', 'mtls', 'partition', 'permission', 'policy', 'quorum',
-    'quorum-held-token', 'session-keys', 'sign', 'user-key', 'user-limits', 'user-replicate', 'wrap'],
+    'quorum-held-token', 'session-keys', 'sign', 'user-key', 'user-limits', 'user-rejections', 'user-replicate',
+    'wrap'],
   'server': ['address', 'routes', 'signature'],
   'store': ['changes', 'clock', 'key-count', 'locks', 'lost', 'medium', 'store', 'transaction'],
 }

@@ -179,6 +179,51 @@ START_TEST(a_label_must_fit_its_buffer)
 }
 END_TEST
 
+START_TEST(only_a_clone_accepts_a_masked_object)
+{
+	struct bytes masked = BYTES_INIT;
+
+	succeed(partition_mask(&hsm, &alice, EXISTING_KEY, &masked, &err));
+	other_hsm(HSM_TYPE_HSM2M_MEDIUM, CLUSTER_MODE_FIPS);
+	/* Two HSMs are clones if they have the same lineage. */
+	hsm.row.lineage[sizeof(lineage) - 1] ^= 1U;
+	refuse(partition_unmask(&hsm, &alice, &masked, NEW_KEY, &err), ERR_MASKED_OBJECT);
+	hsm.row.lineage[sizeof(lineage) - 1] ^= 1U;
+	succeed(partition_unmask(&hsm, &alice, &masked, NEW_KEY, &err));
+	bytes_done(&masked);
+}
+END_TEST
+
+START_TEST(hsm1_does_not_accept_a_replicated_rsa_key_that_can_derive)
+{
+	make_rsa(&alice, NEW_KEY, NULL, NULL);
+	key_object_done(&key);
+	key = load(&alice, NEW_KEY + 1);
+	other_hsm(HSM_TYPE_HSM1_MEDIUM, CLUSTER_MODE_FIPS);
+	key.view.flags |= UINT64_C(1) << ATTR_DERIVE;
+	refuse(partition_insert_masked(&hsm, &alice, &key, &err), ERR_POLICY);
+	key.view.flags &= ~(UINT64_C(1) << ATTR_DERIVE);
+	succeed(partition_insert_masked(&hsm, &alice, &key, &err));
+}
+END_TEST
+
+START_TEST(a_key_is_synchronized_only_to_an_hsm_that_has_its_shared_users)
+{
+	const struct password_verifier password = verifier(9);
+	const struct partition source = hsm;
+	size_t copied = 0;
+
+	succeed(partition_user_create(&hsm, &admin, "eve", ROLE_CRYPTO_USER, &password, NULL, &err));
+	succeed(partition_key_share(&hsm, &alice, EXISTING_KEY, "eve", ROLE_CRYPTO_USER, NULL, &err));
+	other_hsm(HSM_TYPE_HSM2M_MEDIUM, CLUSTER_MODE_FIPS);
+	succeed(partition_synchronise(&source, &hsm, &copied, &err));
+	ck_assert_uint_eq(copied, 0);
+	succeed(partition_user_create(&hsm, &admin, "eve", ROLE_CRYPTO_USER, &password, NULL, &err));
+	succeed(partition_synchronise(&source, &hsm, &copied, &err));
+	ck_assert_uint_eq(copied, 1);
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("partition-key-admission");
@@ -197,6 +242,9 @@ int main(void)
 	tcase_add_loop_test(
 	    tests, only_the_halves_of_a_pair_can_share_a_unique_id, 0, ARRAY_LENGTH(shared_ids));
 	tcase_add_test(tests, a_label_must_fit_its_buffer);
+	tcase_add_test(tests, only_a_clone_accepts_a_masked_object);
+	tcase_add_test(tests, hsm1_does_not_accept_a_replicated_rsa_key_that_can_derive);
+	tcase_add_test(tests, a_key_is_synchronized_only_to_an_hsm_that_has_its_shared_users);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

@@ -2,9 +2,8 @@
  * Tests the rules that protect a key from being used or exported. Each test pairs a rejected
  * request with one that differs only in the rule under test, and succeeds.
  */
-#include "base/guess.h"
-#include "base/leniency.h"
 #include "partition/private.h"
+#include "judges.h"
 #include "partition-fixture.h"
 
 enum { AES_KEY = 100, OTHER_KEY = 110, PUBLIC_KEY = 200, PRIVATE_KEY = 201 };
@@ -258,13 +257,6 @@ START_TEST(a_trusted_key_unwraps_data_only_if_it_can_decrypt)
 }
 END_TEST
 
-static bool allow_all(void *context, enum leniency_id id)
-{
-	(void)context;
-	(void)id;
-	return true;
-}
-
 START_TEST(a_planned_wrap_follows_the_policy_and_the_guesses)
 {
 	struct key_object key = load(&alice, AES_KEY);
@@ -312,6 +304,38 @@ START_TEST(an_admin_cannot_export_a_public_key)
 }
 END_TEST
 
+START_TEST(hsm1_cannot_set_derive_on_an_rsa_key)
+{
+	other_hsm(HSM_TYPE_HSM1_MEDIUM, CLUSTER_MODE_FIPS);
+	make_rsa(&alice, PUBLIC_KEY, NULL, NULL);
+	make_aes(&alice, AES_KEY, false);
+	refuse(set_one(&alice, PRIVATE_KEY, "derive=true"), ERR_ATTRIBUTE_VALUE);
+	succeed(set_one(&alice, AES_KEY, "derive=true"));
+}
+END_TEST
+
+START_TEST(under_the_alternative_an_rsa_key_cannot_be_trusted)
+{
+	static const char *const wraps[] = {"wrap=true", NULL};
+
+	make_rsa(&alice, OTHER_KEY, wraps, NULL);
+	choose_alternative(GUESS_TRUSTED_RSA);
+	refuse(set_one(&admin, OTHER_KEY, "trusted=true"), ERR_ATTRIBUTE_VALUE);
+	guess_choose(GUESS_COUNT);
+	succeed(set_one(&admin, OTHER_KEY, "trusted=true"));
+}
+END_TEST
+
+START_TEST(strict_mode_rejects_3des_in_fips_mode)
+{
+	succeed(partition_check_des3_use(&hsm, "3DES encryption", &err));
+	forbid(LENIENCY_DES3_IN_FIPS);
+	refuse(partition_check_des3_use(&hsm, "3DES encryption", &err), ERR_POLICY);
+	other_hsm(HSM_TYPE_HSM2M_MEDIUM, CLUSTER_MODE_NON_FIPS);
+	succeed(partition_check_des3_use(&hsm, "3DES encryption", &err));
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("partition-key-protection");
@@ -333,6 +357,9 @@ int main(void)
 	tcase_add_test(tests, a_planned_wrap_follows_the_policy_and_the_guesses);
 	tcase_add_test(tests, listing_keys_requires_a_login);
 	tcase_add_test(tests, an_admin_cannot_export_a_public_key);
+	tcase_add_test(tests, hsm1_cannot_set_derive_on_an_rsa_key);
+	tcase_add_test(tests, under_the_alternative_an_rsa_key_cannot_be_trusted);
+	tcase_add_test(tests, strict_mode_rejects_3des_in_fips_mode);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

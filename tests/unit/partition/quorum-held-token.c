@@ -142,6 +142,25 @@ START_TEST(a_full_table_has_room_only_after_its_oldest_token_expires)
 }
 END_TEST
 
+START_TEST(deleting_a_token_requires_its_id)
+{
+	const unsigned id = (unsigned)row.token.id;
+
+	refuse(partition_held_delete(&hsm, &admin, id + 1, &err), ERR_TOKEN_UNKNOWN);
+	succeed(partition_held_delete(&hsm, &admin, id, &err));
+}
+END_TEST
+
+START_TEST(a_token_is_valid_only_for_its_key_handle)
+{
+	submit_signature("admin", ADMIN_KEY);
+	submit_signature("carol", CAROL_KEY);
+	refuse(partition_held_check(&hsm, &admin, QUORUM_USER, 1, &approval, &err),
+	    ERR_QUORUM_REQUIRED);
+	succeed(partition_held_check(&hsm, &admin, QUORUM_USER, 0, &approval, &err));
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("partition-quorum-held-token");
@@ -156,6 +175,8 @@ int main(void)
 	tcase_add_test(tests, a_user_cannot_delete_the_token_of_another_user);
 	tcase_add_test(tests, an_admin_token_does_not_approve_the_use_of_a_key);
 	tcase_add_test(tests, a_full_table_has_room_only_after_its_oldest_token_expires);
+	tcase_add_test(tests, deleting_a_token_requires_its_id);
+	tcase_add_test(tests, a_token_is_valid_only_for_its_key_handle);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }
