@@ -13,6 +13,7 @@
 #include "localhsm/mfa.h"
 #include "client-quorum-fixture.h"
 #include "clone-fixture.h"
+#include "judges.h"
 
 static void setup_alice(void)
 {
@@ -158,6 +159,42 @@ START_TEST(an_ed25519_key_cannot_be_imported_in_plaintext)
 	numbers.curve = CURVE_SECP256R1;
 	succeed(key_create(connection, &template, KEY_EC, KEY_CLASS_PRIVATE, &numbers, &key, &err));
 	key_view_done(&key);
+}
+END_TEST
+
+START_TEST(an_ml_dsa_key_cannot_be_imported_in_plaintext)
+{
+	static const unsigned char seed[32] = {1};
+	const struct key_template template = {.label = "imported"};
+	const struct key_numbers numbers = {.value = {seed, sizeof(seed)}};
+	struct key_view key;
+
+	refuse(key_create(connection, &template, KEY_ML_DSA, KEY_CLASS_PRIVATE, &numbers, &key, &err),
+	    ERR_KEY_TYPE_MISMATCH, "cannot be imported in plaintext");
+	succeed(key_create(connection, &template, KEY_AES, KEY_CLASS_SECRET, &numbers, &key, &err));
+	key_view_done(&key);
+}
+END_TEST
+
+/* Imports the same RSA public key each time, and declares it to have the given type. */
+static int import_public_key(enum key_type type)
+{
+	const struct key_template template = {.label = "imported"};
+	struct bytes spki = public_key(ALICE_KEY);
+	const struct key_numbers numbers = {.encoded = {spki.data, spki.len}};
+	struct key_view key;
+	int rc = key_create(connection, &template, type, KEY_CLASS_PUBLIC, &numbers, &key, &err);
+
+	if (rc == 0)
+		key_view_done(&key);
+	bytes_done(&spki);
+	return rc;
+}
+
+START_TEST(an_imported_public_key_must_have_the_declared_type)
+{
+	refuse(import_public_key(KEY_EC), ERR_KEY_NUMBERS, "a different key type");
+	succeed(import_public_key(KEY_RSA));
 }
 END_TEST
 
@@ -361,23 +398,6 @@ START_TEST(a_request_needs_a_login_on_at_least_one_hsm)
 }
 END_TEST
 
-static bool allow_all(void *context, enum leniency_id id)
-{
-	(void)context;
-	(void)id;
-	return true;
-}
-
-/*
- * Makes localhsm behave as if 'guess' were wrong. That takes effect only while a leniency judge is
- * installed, so this function installs one that allows everything.
- */
-static void choose_alternative(enum guess_id guess)
-{
-	leniency_set_judge((struct leniency_judge){allow_all, NULL});
-	guess_choose(guess);
-}
-
 static void remove_one_copy(void)
 {
 	run_sql(removals[0]);
@@ -490,6 +510,85 @@ START_TEST(a_partly_created_user_is_removed_only_under_the_alternative)
 }
 END_TEST
 
+START_TEST(two_copies_of_a_public_key_are_not_a_pair)
+{
+	succeed(import_public_key(KEY_RSA));
+	succeed(export_public_key("attr.label=imported"));
+	succeed(import_public_key(KEY_RSA));
+	refuse(export_public_key("attr.label=imported"), ERR_KEY_NOT_SINGLE, "matched 2 keys");
+}
+END_TEST
+
+START_TEST(strict_mode_does_not_export_from_a_pair)
+{
+	succeed(make_pair("pair", CURVE_SECP256R1, false));
+	succeed(export_public_key("attr.label=pair"));
+	forbid(LENIENCY_PAIR_FILTER);
+	refuse(export_public_key("attr.label=pair"), ERR_KEY_NOT_SINGLE, "matched 2 keys");
+}
+END_TEST
+
+static int copy_user(const char *name)
+{
+	struct hsm_user user;
+
+	succeed(hsm_user_by_name(connection, name, &user, &err));
+	return hsm_user_copy(connection, destination, user.id, &err);
+}
+
+START_TEST(a_user_is_not_copied_if_the_name_has_another_id_in_the_destination)
+{
+	log_in_again("admin", ROLE_ADMIN);
+	succeed(create("bob", ROLE_CRYPTO_USER, NULL));
+	succeed(create("carol", ROLE_CRYPTO_USER, NULL));
+	succeed(log_in_to(destination, "admin", ROLE_ADMIN));
+	/* In the destination, bob gets the ID that alice has in the source. */
+	succeed(user_create(destination, "bob", ROLE_CRYPTO_USER, &password, NULL, &err));
+	refuse(copy_user("bob"), ERR_USER_ID_TAKEN, "");
+	succeed(copy_user("carol"));
+}
+END_TEST
+
+START_TEST(under_the_alternative_a_user_with_two_passwords_is_not_replicated)
+{
+	struct secret other = SECRET_INIT;
+	struct user_view copy;
+
+	log_in_again("admin", ROLE_ADMIN);
+	succeed(log_in_to(destination, "admin", ROLE_ADMIN));
+	set_fault(second.hsm_id, true);
+	succeed(create("bob", ROLE_CRYPTO_USER, NULL));
+	fault(second.hsm_id, false);
+	set_fault(first.hsm_id, true);
+	succeed(log_in_to(connection, "admin", ROLE_ADMIN));
+	ck_assert_int_eq(secret_set_text(&other, "0therPassw0rd!"), 0);
+	succeed(user_create(connection, "bob", ROLE_CRYPTO_USER, &other, NULL, &err));
+	secret_done(&other);
+	set_fault(first.hsm_id, false);
+	log_in_again("admin", ROLE_ADMIN);
+	choose_alternative(GUESS_REPLICATE_FIRST_PASSWORD);
+	refuse(user_replicate(connection, destination, "bob", ROLE_CRYPTO_USER, &copy, &err),
+	    ERR_USER_INCONSISTENT, "inconsistent");
+	guess_choose(GUESS_COUNT);
+	succeed(user_replicate(connection, destination, "bob", ROLE_CRYPTO_USER, &copy, &err));
+}
+END_TEST
+
+START_TEST(a_new_key_must_reach_the_minimum_number_of_hsms)
+{
+	struct key_view key;
+
+	succeed(estate_fault_set(estate, second.hsm_id, FAULT_REFUSES, &err));
+	succeed(connection_request(connection, &err));
+	connection->minimum_hsms = 2;
+	refuse(make_aes("aes", &key), ERR_TOO_FEW_HSMS, "");
+	ck_assert_uint_eq(count_keys("attr.label=aes"), 0);
+	connection->minimum_hsms = 1;
+	succeed(make_aes("aes", &key));
+	key_view_done(&key);
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("client-key-rejections");
@@ -503,6 +602,8 @@ int main(void)
 	tcase_add_test(tests, a_consecutive_reference_that_is_in_use_is_skipped);
 	tcase_add_test(tests, a_key_pair_needs_a_template_for_the_public_key);
 	tcase_add_test(tests, an_ed25519_key_cannot_be_imported_in_plaintext);
+	tcase_add_test(tests, an_ml_dsa_key_cannot_be_imported_in_plaintext);
+	tcase_add_test(tests, an_imported_public_key_must_have_the_declared_type);
 	tcase_add_loop_test(
 	    tests, exporting_from_a_pair_needs_both_keys_on_two_hsms, 0, ARRAY_LENGTH(removals));
 	tcase_add_test(tests, exporting_from_two_keys_needs_them_to_be_a_pair);
@@ -521,6 +622,11 @@ int main(void)
 	tcase_add_loop_test(tests, under_the_alternative_only_the_pkcs11_library_logs_in_again, 0,
 	    2 * ARRAY_LENGTH(outages));
 	tcase_add_test(tests, a_partly_created_user_is_removed_only_under_the_alternative);
+	tcase_add_test(tests, two_copies_of_a_public_key_are_not_a_pair);
+	tcase_add_test(tests, strict_mode_does_not_export_from_a_pair);
+	tcase_add_test(tests, a_user_is_not_copied_if_the_name_has_another_id_in_the_destination);
+	tcase_add_test(tests, under_the_alternative_a_user_with_two_passwords_is_not_replicated);
+	tcase_add_test(tests, a_new_key_must_reach_the_minimum_number_of_hsms);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

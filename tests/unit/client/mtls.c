@@ -1,8 +1,11 @@
 /* Mutual TLS over the HSMs of a cluster: trust anchors, enforcement, and the client's own
  * certificate. */
 #include "localhsm/mtls.h"
+#include "localhsm/pem.h"
 #include "client-quorum-fixture.h"
 #include "mtls-certificates.h"
+
+#include <sys/stat.h>
 
 /* The certificates were made in 2026 and last for a hundred years. */
 #define IN_2030 INT64_C(1893456000)
@@ -306,6 +309,15 @@ START_TEST(a_file_that_is_missing_is_told)
 }
 END_TEST
 
+START_TEST(a_configured_certificate_cannot_be_a_named_pipe)
+{
+	ck_assert_int_eq(mkfifo(path_of("pipe"), 0600), 0);
+	refuse(pem_check_certificate(path_of("pipe"), &err), ERR_CONFIG_OPTION,
+	    "is a pipe or a device");
+	succeed(pem_check_certificate(path_of("customerCA.crt"), &err));
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("client-mtls");
@@ -327,6 +339,7 @@ int main(void)
 	tcase_add_loop_test(
 	    tests, files_that_do_not_belong_together_are_told, 0, ARRAY_LENGTH(identities));
 	tcase_add_test(tests, a_file_that_is_missing_is_told);
+	tcase_add_test(tests, a_configured_certificate_cannot_be_a_named_pipe);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

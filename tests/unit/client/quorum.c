@@ -466,6 +466,38 @@ static void add_tests(TCase *tests)
 	tcase_add_test(tests, a_wrapped_key_that_cannot_be_kept_uses_no_approval_up);
 }
 
+/* Adds a second copy of the only entry in a registration token file. */
+static void repeat_token(const char *name)
+{
+	static const char *const members[] = {"\"approval_data", "\"unsigned", "\"signed"};
+	struct bytes entry = BYTES_INIT;
+
+	for (size_t i = 0; i < ARRAY_LENGTH(members); i++) {
+		struct bytes value = value_in(name, "", members[i]);
+
+		bytes_append_format(&entry, "%s%s\": \"", i == 0 ? "{" : ", ", members[i]);
+		bytes_append_base64(&entry, value.data, value.len);
+		bytes_append_text(&entry, "\"");
+		bytes_done(&value);
+	}
+	bytes_append_text(&entry, "},");
+	insert_behind(name, "\"tokens\": [", &entry);
+	bytes_done(&entry);
+}
+
+START_TEST(a_registration_file_must_have_exactly_one_token)
+{
+	char key[96];
+
+	ck_assert_int_gt(snprintf(key, sizeof(key), "%s/user.pub", client_dir), 0);
+	switch_to("admin", ROLE_ADMIN);
+	succeed(register_key(ADMIN_KEY));
+	repeat_token("registration");
+	refuse(quorum_register(connection, key, path_of("registration"), &err), ERR_TOKEN_FILE,
+	    "it is not a registration token");
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("client-quorum");
@@ -474,6 +506,7 @@ int main(void)
 	tcase_set_timeout(tests, 60);
 	add_fixtures(tests, prepare, setup_value);
 	add_tests(tests);
+	tcase_add_test(tests, a_registration_file_must_have_exactly_one_token);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

@@ -60,10 +60,20 @@ START_TEST(a_registration_token_must_have_1_to_245_bytes)
 }
 END_TEST
 
+static int read_approval_text(const char *text)
+{
+	struct quorum_approval *approval = NULL;
+	int rc;
+
+	write_file("approval", text, strlen(text));
+	rc = approval_file_read(path_of("approval"), &approval, &err);
+	quorum_approval_free(approval);
+	return rc;
+}
+
 /* Reads an approval file that has one approver. 'count' is the text after "Number of Approvals". */
 static int read_approval(const char *count, const char *signature_path)
 {
-	struct quorum_approval *approval = NULL;
 	struct bytes text = BYTES_INIT;
 	int rc;
 
@@ -71,9 +81,7 @@ static int read_approval(const char *count, const char *signature_path)
 	    "Token File Path = %s/data;\nNumber of Approvals %s\nApprover Type = 2;\n"
 	    "Approver Name = admin;\nApproval File = %s;\n",
 	    client_dir, count, signature_path);
-	write_file("approval", bytes_text(&text), text.len);
-	rc = approval_file_read(path_of("approval"), &approval, &err);
-	quorum_approval_free(approval);
+	rc = read_approval_text(bytes_text(&text));
 	bytes_done(&text);
 	return rc;
 }
@@ -147,6 +155,7 @@ static const struct {
 } invalid_authdata[] = {
     {AUTHDATA("AAAA"), "it has no PublicKey"},
     {AUTHDATA("****"), "each Digest needs a Signature in base64"},
+    {AUTHDATA(""), "each Digest needs a Signature in base64"},
     {"[]", "the file and each entry of Data must be objects"},
     {"{", "line 1"},
 };
@@ -159,6 +168,29 @@ START_TEST(an_invalid_mfa_file_is_rejected_with_the_reason)
 	refuse(authdata_read(path_of("authdata"), true, &authdata, &err), ERR_AUTHDATA,
 	    invalid_authdata[_i].reason);
 	ck_assert_ptr_null(authdata);
+}
+END_TEST
+
+#define TOKEN_LINE "Token File Path = /dev/null;\n"
+#define APPROVER_LINES(name) \
+	"Number of Approvals = 1;\nApprover Type = 2;\nApprover Name = " name ";\n" \
+	"Approval File = /dev/null;\n"
+
+static const struct {
+	const char *text, *reason;
+} invalid_approvals[] = {
+    {"", "it is empty"},
+    {"Token File Name = /dev/null;\n" APPROVER_LINES("admin"), "must come next"},
+    {"Token File Path = ;\n" APPROVER_LINES("admin"), "'Multi Token File Path' needs a value"},
+    {TOKEN_LINE APPROVER_LINES("ad-min"), "is not a user name"},
+    {TOKEN_LINE APPROVER_LINES("admin") "Approver Type = 2;\n", "extra text at the end"},
+};
+
+START_TEST(an_invalid_approval_file_is_rejected_with_the_reason)
+{
+	succeed(read_approval_text(TOKEN_LINE APPROVER_LINES("admin")));
+	refuse(read_approval_text(invalid_approvals[_i].text), ERR_APPROVAL_FILE,
+	    invalid_approvals[_i].reason);
 }
 END_TEST
 
@@ -176,6 +208,7 @@ int main(void)
 	tcase_add_test(tests, an_mfa_file_must_have_an_rsa_key);
 	tcase_add_loop_test(tests, an_invalid_mfa_file_is_rejected_with_the_reason, 0,
 	    ARRAY_LENGTH(invalid_authdata));
+	tcase_add_loop_test(tests, an_invalid_approval_file_is_rejected_with_the_reason, 0, ARRAY_LENGTH(invalid_approvals));
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

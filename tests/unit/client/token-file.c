@@ -1,5 +1,6 @@
 /* Token files of services: what is written is read back once it is signed, and nothing is believed.
  */
+#include "judges.h"
 #include "token-fixture.h"
 
 #include "base/leniency.h"
@@ -73,6 +74,8 @@ static const struct {
     {"no base64", "\"approval_data\": \"AA", "\"approval_data\": \"*A",
 	"'approval_data' is missing or is not a valid quorum token"},
     {"half a record", "\"approval_data\": \"AAEA", "\"approval_data\": \"",
+	"'approval_data' is missing or is not a valid quorum token"},
+    {"empty records", "\"approval_data\": \"", "\"approval_data\": \"\", \"other\": \"",
 	"'approval_data' is missing or is not a valid quorum token"},
     {"no records", "\"approval_data\"", "\"other\"",
 	"'approval_data' is missing or is not a valid quorum token"},
@@ -325,6 +328,18 @@ START_TEST(strict_mode_discards_a_signature_with_white_space)
 }
 END_TEST
 
+START_TEST(strict_mode_requires_the_role_of_each_approver)
+{
+	put_signed();
+	forbid(LENIENCY_SIGNER_ROLE);
+	quorum_approval_free(read_approval());
+	edit("\"role\"", "\"other\"");
+	refuse_approval(ERR_TOKEN_FILE, "is missing its 'role' field");
+	leniency_set_judge(LENIENCY_NO_JUDGE);
+	quorum_approval_free(read_approval());
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("token-file");
@@ -347,6 +362,7 @@ int main(void)
 	tcase_add_loop_test(tests, a_signature_may_come_in_lines, 0, ARRAY_LENGTH(pasted));
 	tcase_add_test(tests, a_token_has_a_mebibyte_at_the_most);
 	tcase_add_loop_test(tests, strict_mode_discards_a_signature_with_white_space, 0, ARRAY_LENGTH(spaced));
+	tcase_add_test(tests, strict_mode_requires_the_role_of_each_approver);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

@@ -3,6 +3,7 @@
 #include "localhsm/quorum.h"
 #include "store/store.h"
 #include "client-fixture.h"
+#include "judges.h"
 
 static struct key_page list(void)
 {
@@ -285,6 +286,98 @@ START_TEST(session_of_a_user_who_did_not_outlive_it_ends)
 }
 END_TEST
 
+static void toggle_mode(struct cluster_row *row)
+{
+	row->mode = row->mode == CLUSTER_MODE_FIPS ? CLUSTER_MODE_NON_FIPS : CLUSTER_MODE_FIPS;
+}
+
+static void toggle_lineage(struct cluster_row *row)
+{
+	row->lineage[sizeof(row->lineage) - 1] ^= 1U;
+}
+
+static void (*const toggles[])(struct cluster_row *row) = {toggle_mode, toggle_lineage};
+
+static void edit_cluster(void (*edit)(struct cluster_row *row))
+{
+	struct store *store = estate_store(estate);
+	struct cluster_row row;
+	bool found = false;
+
+	succeed(store_begin(store, STORE_NO_FLUSH, &err));
+	succeed(store_cluster_get(store, first.cluster_id, &row, &found, &err));
+	edit(&row);
+	succeed(store_cluster_put(store, &row, &err));
+	cluster_row_done(&row);
+	succeed(store_commit(store, &err));
+}
+
+START_TEST(an_hsm_must_have_the_mode_and_lineage_of_its_cluster)
+{
+	edit_cluster(toggles[_i]);
+	refuse(client_connect(client, NULL, &connection, &err), ERR_ESTATE_ALTERED,
+	    "the contents of an HSM belong to a different cluster");
+	edit_cluster(toggles[_i]);
+	look();
+}
+END_TEST
+
+static int connect_new_client(void)
+{
+	client_free(client);
+	succeed(client_new(estate_store(estate), config, &ports, &client, &err));
+	return client_connect(client, NULL, &connection, &err);
+}
+
+START_TEST(strict_mode_rejects_an_expired_cluster_certificate)
+{
+	forbid(LENIENCY_CERTIFICATE_TIME);
+	succeed(connect_new_client());
+	machine.now += INT64_C(200) * 365 * 86400 * SECOND;
+	refuse(connect_new_client(), ERR_CERTIFICATE, "");
+	leniency_set_judge(LENIENCY_NO_JUDGE);
+	succeed(connect_new_client());
+}
+END_TEST
+
+/* Replaces the configuration with one that has the given port and extra members, and connects. */
+static int connect_with(int port, const char *members)
+{
+	struct bytes text = BYTES_INIT;
+	char path[96];
+
+	ck_assert_int_gt(snprintf(path, sizeof(path), "%s/edited.cfg", client_dir), 0);
+	bytes_append_format(&text,
+	    "{\"clusters\": [{\"type\": \"hsm1\", \"cluster\": {%s"
+	    "\"hsm_ca_file\": \"%s/customerCA.crt\", \"servers\": "
+	    "[{\"hostname\": \"%s\", \"port\": %d, \"enable\": true}]}}]}",
+	    members, client_dir, first.eni_ip, port);
+	succeed(file_write(path, text.data, text.len, 0600, NULL, &err));
+	bytes_done(&text);
+	client_free(client);
+	client = NULL;
+	config_free(config);
+	succeed(config_load_file(client_dir, path, &config, &err));
+	return connect_new_client();
+}
+
+START_TEST(strict_mode_rejects_a_wrong_port)
+{
+	succeed(connect_with(2224, ""));
+	forbid(LENIENCY_WRONG_PORT);
+	refuse(connect_with(2224, ""), ERR_HSM_DISCONNECTED, "");
+	succeed(connect_with(2223, ""));
+}
+END_TEST
+
+START_TEST(a_client_key_needs_a_client_certificate)
+{
+	refuse(connect_with(2223, "\"client_key_hsm_tls_path\": \"client.key\", "),
+	    ERR_CONFIG_FILE, "client_cert_hsm_tls_path");
+	succeed(connect_with(2223, ""));
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("client-topology");
@@ -303,6 +396,10 @@ int main(void)
 	tcase_add_test(tests, cluster_that_does_not_has_one);
 	tcase_add_test(tests, session_outlives_a_migration);
 	tcase_add_test(tests, session_of_a_user_who_did_not_outlive_it_ends);
+	tcase_add_loop_test(tests, an_hsm_must_have_the_mode_and_lineage_of_its_cluster, 0, ARRAY_LENGTH(toggles));
+	tcase_add_test(tests, strict_mode_rejects_an_expired_cluster_certificate);
+	tcase_add_test(tests, strict_mode_rejects_a_wrong_port);
+	tcase_add_test(tests, a_client_key_needs_a_client_certificate);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }
