@@ -169,7 +169,8 @@ START_TEST(an_ml_dsa_key_cannot_be_imported_in_plaintext)
 	const struct key_numbers numbers = {.value = {seed, sizeof(seed)}};
 	struct key_view key;
 
-	refuse(key_create(connection, &template, KEY_ML_DSA, KEY_CLASS_PRIVATE, &numbers, &key, &err),
+	refuse(
+	    key_create(connection, &template, KEY_ML_DSA, KEY_CLASS_PRIVATE, &numbers, &key, &err),
 	    ERR_KEY_TYPE_MISMATCH, "cannot be imported in plaintext");
 	succeed(key_create(connection, &template, KEY_AES, KEY_CLASS_SECRET, &numbers, &key, &err));
 	key_view_done(&key);

@@ -172,8 +172,8 @@ START_TEST(an_invalid_mfa_file_is_rejected_with_the_reason)
 END_TEST
 
 #define TOKEN_LINE "Token File Path = /dev/null;\n"
-#define APPROVER_LINES(name) \
-	"Number of Approvals = 1;\nApprover Type = 2;\nApprover Name = " name ";\n" \
+#define APPROVER_LINES(name)                                                                       \
+	"Number of Approvals = 1;\nApprover Type = 2;\nApprover Name = " name ";\n"                \
 	"Approval File = /dev/null;\n"
 
 static const struct {
@@ -208,7 +208,8 @@ int main(void)
 	tcase_add_test(tests, an_mfa_file_must_have_an_rsa_key);
 	tcase_add_loop_test(tests, an_invalid_mfa_file_is_rejected_with_the_reason, 0,
 	    ARRAY_LENGTH(invalid_authdata));
-	tcase_add_loop_test(tests, an_invalid_approval_file_is_rejected_with_the_reason, 0, ARRAY_LENGTH(invalid_approvals));
+	tcase_add_loop_test(tests, an_invalid_approval_file_is_rejected_with_the_reason, 0,
+	    ARRAY_LENGTH(invalid_approvals));
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

@@ -213,12 +213,15 @@ START_TEST(a_key_is_synchronized_only_to_an_hsm_that_has_its_shared_users)
 	const struct partition source = hsm;
 	size_t copied = 0;
 
-	succeed(partition_user_create(&hsm, &admin, "eve", ROLE_CRYPTO_USER, &password, NULL, &err));
-	succeed(partition_key_share(&hsm, &alice, EXISTING_KEY, "eve", ROLE_CRYPTO_USER, NULL, &err));
+	succeed(
+	    partition_user_create(&hsm, &admin, "eve", ROLE_CRYPTO_USER, &password, NULL, &err));
+	succeed(
+	    partition_key_share(&hsm, &alice, EXISTING_KEY, "eve", ROLE_CRYPTO_USER, NULL, &err));
 	other_hsm(HSM_TYPE_HSM2M_MEDIUM, CLUSTER_MODE_FIPS);
 	succeed(partition_synchronise(&source, &hsm, &copied, &err));
 	ck_assert_uint_eq(copied, 0);
-	succeed(partition_user_create(&hsm, &admin, "eve", ROLE_CRYPTO_USER, &password, NULL, &err));
+	succeed(
+	    partition_user_create(&hsm, &admin, "eve", ROLE_CRYPTO_USER, &password, NULL, &err));
 	succeed(partition_synchronise(&source, &hsm, &copied, &err));
 	ck_assert_uint_eq(copied, 1);
 }

@@ -289,7 +289,8 @@ int main(void)
 	tcase_add_test(tests, a_key_in_the_journal_must_have_a_whole_fingerprint);
 	tcase_add_test(tests, a_key_row_must_match_the_id_lineage_and_shared_users_of_its_key);
 	tcase_add_test(tests, a_stored_key_must_have_a_known_format);
-	tcase_add_loop_test(tests, a_stored_key_must_have_a_known_class_curve_and_algorithm, 0, ARRAY_LENGTH(last_values));
+	tcase_add_loop_test(tests, a_stored_key_must_have_a_known_class_curve_and_algorithm, 0,
+	    ARRAY_LENGTH(last_values));
 	tcase_add_test(tests, a_stored_key_can_have_at_most_1024_shared_users);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);

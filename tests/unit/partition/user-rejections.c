@@ -153,7 +153,8 @@ static int create_with_approval(const char *name)
 	int rc;
 
 	approve_by_admins(&approval);
-	rc = partition_user_create(&hsm, &admin, name, ROLE_CRYPTO_USER, &password, &approval, &err);
+	rc =
+	    partition_user_create(&hsm, &admin, name, ROLE_CRYPTO_USER, &password, &approval, &err);
 	approval_done(&approval);
 	return rc;
 }
