@@ -444,28 +444,6 @@ START_TEST(a_wrapped_key_that_cannot_be_kept_uses_no_approval_up)
 }
 END_TEST
 
-static void add_tests(TCase *tests)
-{
-	tcase_add_test(tests, a_token_is_made_on_every_hsm);
-	tcase_add_test(tests, a_token_that_cannot_be_written_is_not_made);
-	tcase_add_test(tests, tokens_are_removed_on_every_hsm);
-	tcase_add_test(tests, nobody_who_is_not_logged_in_has_tokens);
-	tcase_add_test(tests, an_approved_request_is_used_up_on_every_hsm);
-	tcase_add_test(tests, a_request_that_is_not_approved_is_done_nowhere);
-	tcase_add_test(tests, a_repair_leaves_no_token_where_there_was_nothing_to_do);
-	tcase_add_test(tests, an_hsm_that_was_away_has_no_token);
-	tcase_add_test(tests, an_hsm_that_is_away_later_is_not_needed);
-	tcase_add_test(tests, values_are_those_that_all_hsms_have);
-	tcase_add_test(tests, values_that_differ_are_told_by_the_highest);
-	tcase_add_test(tests, a_value_that_one_hsm_refuses_is_set_nowhere);
-	tcase_add_test(tests, a_registration_is_on_every_hsm);
-	tcase_add_test(tests, a_registration_is_proven);
-	tcase_add_test(tests, a_token_of_a_key_is_made_and_used_up_on_every_hsm);
-	tcase_add_test(tests, a_token_is_of_one_key);
-	tcase_add_test(tests, an_approval_of_a_signature_is_used_up_on_every_hsm);
-	tcase_add_test(tests, a_wrapped_key_that_cannot_be_kept_uses_no_approval_up);
-}
-
 /* Adds a second copy of the only entry in a registration token file. */
 static void repeat_token(const char *name)
 {
@@ -498,6 +476,29 @@ START_TEST(a_registration_file_must_have_exactly_one_token)
 }
 END_TEST
 
+static void add_tests(TCase *tests)
+{
+	tcase_add_test(tests, a_token_is_made_on_every_hsm);
+	tcase_add_test(tests, a_token_that_cannot_be_written_is_not_made);
+	tcase_add_test(tests, tokens_are_removed_on_every_hsm);
+	tcase_add_test(tests, nobody_who_is_not_logged_in_has_tokens);
+	tcase_add_test(tests, an_approved_request_is_used_up_on_every_hsm);
+	tcase_add_test(tests, a_request_that_is_not_approved_is_done_nowhere);
+	tcase_add_test(tests, a_repair_leaves_no_token_where_there_was_nothing_to_do);
+	tcase_add_test(tests, an_hsm_that_was_away_has_no_token);
+	tcase_add_test(tests, an_hsm_that_is_away_later_is_not_needed);
+	tcase_add_test(tests, values_are_those_that_all_hsms_have);
+	tcase_add_test(tests, values_that_differ_are_told_by_the_highest);
+	tcase_add_test(tests, a_value_that_one_hsm_refuses_is_set_nowhere);
+	tcase_add_test(tests, a_registration_is_on_every_hsm);
+	tcase_add_test(tests, a_registration_is_proven);
+	tcase_add_test(tests, a_registration_file_must_have_exactly_one_token);
+	tcase_add_test(tests, a_token_of_a_key_is_made_and_used_up_on_every_hsm);
+	tcase_add_test(tests, a_token_is_of_one_key);
+	tcase_add_test(tests, an_approval_of_a_signature_is_used_up_on_every_hsm);
+	tcase_add_test(tests, a_wrapped_key_that_cannot_be_kept_uses_no_approval_up);
+}
+
 int main(void)
 {
 	Suite *suite = suite_create("client-quorum");
@@ -506,7 +507,6 @@ int main(void)
 	tcase_set_timeout(tests, 60);
 	add_fixtures(tests, prepare, setup_value);
 	add_tests(tests);
-	tcase_add_test(tests, a_registration_file_must_have_exactly_one_token);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

@@ -298,12 +298,6 @@ START_TEST(a_token_has_a_mebibyte_at_the_most)
 }
 END_TEST
 
-static bool reject_line_breaks(void *context, enum leniency_id id)
-{
-	(void)context;
-	return id != LENIENCY_JSON_LINE_BREAKS;
-}
-
 static const char *const spaced[] = {
     "\"c2ln bmVk\"", "\"c2ln\\tbmVk\"", "\"c2ln\\nbmVk\"", "\"c2ln\\fbmVk\"", "\"c2ln\\rbmVk\""};
 
@@ -319,7 +313,7 @@ static size_t read_signature_length(void)
 START_TEST(strict_mode_discards_a_signature_with_white_space)
 {
 	put_signed();
-	leniency_set_judge((struct leniency_judge){reject_line_breaks, NULL});
+	forbid(LENIENCY_JSON_LINE_BREAKS);
 	ck_assert_uint_eq(read_signature_length(), strlen("signed"));
 	edit("\"c2lnbmVk\"", spaced[_i]);
 	ck_assert_uint_eq(read_signature_length(), 0);

@@ -267,9 +267,7 @@ START_TEST(a_planned_wrap_follows_the_policy_and_the_guesses)
 	refuse(partition_check_wrap(&hsm, WRAP_RSA_OAEP, &key, false, &err), ERR_WRAP_TRUSTED);
 	succeed(partition_check_wrap(&hsm, WRAP_RSA_OAEP, &key, true, &err));
 
-	/* A chosen guess has an effect only in a program that checks strict mode. */
-	leniency_set_judge((struct leniency_judge){allow_all, NULL});
-	guess_choose(GUESS_TRUSTED_RSA);
+	choose_alternative(GUESS_TRUSTED_RSA);
 	refuse(partition_check_wrap(&hsm, WRAP_RSA_OAEP, &key, true, &err), ERR_WRAP_TRUSTED);
 	succeed(partition_check_wrap(&hsm, WRAP_AES_ZERO_PAD, &key, true, &err));
 	key.view.flags &= ~(UINT64_C(1) << ATTR_WRAP_WITH_TRUSTED);
