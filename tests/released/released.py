@@ -108,8 +108,8 @@ class Archive:
 
     ARCHIVE = None
     ANSWERS = 0
-    # The estates whose recorded commands finish a migration, which is too slow to repeat in every test. The first
-    # command of each one only shows the state in which the runbook was killed.
+    # The names of the estates that contain an interrupted migration. In each one, the first recorded command only reads
+    # the estate. The later commands finish the migration, which takes too long to repeat in every test.
     SLOW = frozenset()
 
     @classmethod
@@ -152,7 +152,10 @@ class Archive:
         self.assertEqual(result.status, asked["status"], result.stderr)
 
     def compare_all(self, opened, finish=()):
-        """Opens every estate, and runs its commands. A SLOW estate runs only its first, unless it is in 'finish'."""
+        """Opens every estate, and compares the output of its recorded commands.
+
+        For an estate in SLOW, only the first command runs, unless 'finish' names that estate.
+        """
         count = 0
         for name in self.names:
             estate = opened(name)

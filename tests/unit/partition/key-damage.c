@@ -118,7 +118,7 @@ START_TEST(a_wrap_template_must_be_complete_and_have_known_attributes)
 }
 END_TEST
 
-/* Serializes a key's record in the journal. */
+/* Returns a serialized key record, in the format that the journal stores. */
 static struct bytes write_trace(enum key_type type, enum key_class class)
 {
 	char text[] = "text";
@@ -134,7 +134,7 @@ static struct bytes write_trace(enum key_type type, enum key_class class)
 	return stored;
 }
 
-/* Reads a key's record in the journal, and frees 'stored'. */
+/* Parses a serialized key record, and frees 'stored'. */
 static int read_trace(struct bytes stored)
 {
 	struct bytes_reader reader;
