@@ -205,6 +205,21 @@ START_TEST(what_cannot_be_anybodys_signature_is_left_to_the_hsm)
 }
 END_TEST
 
+static const char *const invalid_roles[] = {"\"king\"", "\"\"", "7", "true", "[\"admin\"]"};
+
+/* ROLE_NONE would mean that the file omits the role, and would match a user with any role. */
+START_TEST(an_invalid_role_matches_no_user)
+{
+	struct quorum_approval *approval;
+
+	put_signed();
+	edit("\"admin\"", invalid_roles[_i]);
+	approval = read_approval();
+	ck_assert_int_eq(approval->signatures[0].role, ROLE_INCONSISTENT);
+	quorum_approval_free(approval);
+}
+END_TEST
+
 /* The signed token with so many signatures. */
 static void put_many(size_t count)
 {
@@ -357,6 +372,7 @@ int main(void)
 	tcase_add_test(tests, a_token_has_a_mebibyte_at_the_most);
 	tcase_add_loop_test(tests, strict_mode_discards_a_signature_with_white_space, 0, ARRAY_LENGTH(spaced));
 	tcase_add_test(tests, strict_mode_requires_the_role_of_each_approver);
+	tcase_add_loop_test(tests, an_invalid_role_matches_no_user, 0, ARRAY_LENGTH(invalid_roles));
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

@@ -110,6 +110,21 @@ START_TEST(a_token_has_challenges_of_28_hsms_at_the_most)
 }
 END_TEST
 
+/*
+ * These replace the end of a challenge in base64, so that it has 31 bytes, 33 bytes, or 32 bytes
+ * and an invalid character. A challenge has no 'approval_data' whose hash could reveal the edit.
+ */
+static const char *const challenge_endings[] = {"AQ==\"", "AQEB\"", "AQE=*\""};
+
+START_TEST(a_challenge_must_be_32_bytes_in_base64)
+{
+	put_challenges(1);
+	edit("\"signed\": \"\"", "\"signed\": \"AAAA\"");
+	edit("AQE=\"", challenge_endings[_i]);
+	refuse_proofs(ERR_TOKEN_FILE, "an 'unsigned' field with 32 bytes in base64");
+}
+END_TEST
+
 static const struct {
 	const char *old, *new, *reason;
 } registration_edits[] = {
@@ -225,6 +240,7 @@ int main(void)
 	    ARRAY_LENGTH(registration_edits));
 	tcase_add_test(tests, a_public_key_is_one_of_rsa_2048);
 	tcase_add_test(tests, a_public_key_comes_through_a_pipe);
+	tcase_add_loop_test(tests, a_challenge_must_be_32_bytes_in_base64, 0, ARRAY_LENGTH(challenge_endings));
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

@@ -213,6 +213,55 @@ START_TEST(a_clone_that_is_being_migrated_takes_nobody)
 }
 END_TEST
 
+static void require_quorum(struct partition *partition)
+{
+	partition->row.quorum[QUORUM_USER] = 2;
+	succeed(store_partition_update(partition->store, &partition->row, &err));
+}
+
+START_TEST(a_clone_that_requires_a_quorum_rejects_a_new_user)
+{
+	change_clone(require_quorum);
+	connect_both();
+	refuse(copy_erin(), ERR_QUORUM_REQUIRED, "Quorum approval is required");
+	ck_assert_int_eq(there("erin").role, ROLE_NONE);
+}
+END_TEST
+
+/* Creates a cluster that isn't a clone, and makes it the destination. */
+static void connect_to_unrelated_cluster(void)
+{
+	const struct create_cluster_request request = request_of("hsm2m.medium", "FIPS");
+	struct bytes ca = BYTES_INIT, certificate = BYTES_INIT;
+	char id[RESOURCE_ID_MAX + 1];
+	struct hsm_view hsm;
+	const char *address = hsm.eni_ip;
+
+	create_cluster(&request, id);
+	hsm = create_hsm(id, "us-east-1a");
+	sign(id, &ca, &certificate);
+	succeed(initialize(id, &certificate, &ca));
+	write_file("unrelated.crt", bytes_text(&ca), ca.len);
+	bytes_done(&ca);
+	bytes_done(&certificate);
+	client_free(client);
+	succeed(config_add_cluster(config, id, &address, 1, path_of("unrelated.crt"), &err));
+	succeed(client_new(estate_store(estate), config, &ports, &client, &err));
+	succeed(client_connect(client, first.cluster_id, &connection, &err));
+	succeed(client_connect(client, id, &destination, &err));
+	succeed(client_activate(destination, &password, &err));
+}
+
+START_TEST(an_unrelated_cluster_rejects_the_user)
+{
+	connect_to_unrelated_cluster();
+	succeed(log_in_to(connection, "admin", ROLE_ADMIN));
+	succeed(log_in_to(destination, "admin", ROLE_ADMIN));
+	refuse(copy_erin(), ERR_CLUSTERS_UNRELATED, "not clones of each other");
+	ck_assert_int_eq(there("erin").role, ROLE_NONE);
+}
+END_TEST
+
 START_TEST(an_older_clone_takes_nobody)
 {
 	make_clone_hsm1();
@@ -258,6 +307,8 @@ int main(void)
 	tcase_add_test(tests, a_clone_that_is_being_migrated_takes_nobody);
 	tcase_add_test(tests, an_older_clone_takes_nobody);
 	tcase_add_test(tests, only_admins_copy_users);
+	tcase_add_test(tests, a_clone_that_requires_a_quorum_rejects_a_new_user);
+	tcase_add_test(tests, an_unrelated_cluster_rejects_the_user);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }
