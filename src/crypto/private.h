@@ -254,8 +254,8 @@ MUST_CHECK int crypto_verify_with(const struct sign_parameters *parameters, EVP_
     const void *data, size_t len, const void *signature, size_t signature_len, struct error *err);
 
 /*
- * Quickly creates a dummy RSA key pair whose public key looks valid, but whose private key doesn't
- * work. Returns NULL on failure.
+ * Quickly creates a dummy RSA key pair that has the right size and exponent, but isn't
+ * mathematically valid. Returns NULL on failure.
  */
 EVP_PKEY *crypto_dummy_rsa_key(int bits, uint64_t exponent);
 /*

@@ -6,31 +6,12 @@
 #include <openssl/param_build.h>
 
 /*
- * Public key validation rejects a modulus with a factor below this value (NIST SP 800-89, section
- * 5.3.3).
- */
-#define SMALLEST_FACTOR 752
-
-static bool has_small_factor(const BIGNUM *number)
-{
-	for (BN_ULONG factor = 3; factor < SMALLEST_FACTOR; factor += 2) {
-		if (BN_mod_word(number, factor) == 0)
-			return true;
-	}
-	return false;
-}
-
-/*
- * Picks a random odd number without small factors, to use in place of a prime in a dummy RSA key.
- * Finding a real prime would take about a thousand times as long.
+ * Picks a random odd number to use in place of a prime, because finding a real prime is slow. The
+ * resulting modulus has the right length, but it usually fails public key validation.
  */
 static bool choose_factor(BIGNUM *factor, int bits)
 {
-	do {
-		if (!factor || !BN_rand(factor, bits, BN_RAND_TOP_TWO, BN_RAND_BOTTOM_ODD))
-			return false;
-	} while (has_small_factor(factor));
-	return true;
+	return BN_rand(factor, bits, BN_RAND_TOP_TWO, BN_RAND_BOTTOM_ODD) == 1;
 }
 
 static OSSL_PARAM *make_numbers(BN_CTX *context, int bits, uint64_t exponent)

@@ -117,10 +117,6 @@ struct planner {
 	/* The public and private keys that are candidates for import into KMS. */
 	struct plan_key **asymmetric_keys;
 	size_t n_asymmetric_keys;
-	/*
-	 * For each key type: 1 if 'key import pem' accepts it, -1 if not, and 0 if not yet tested.
-	 */
-	signed char pem_support[KEY_TYPES];
 	struct plan_tally tally;
 	struct pool scratch; /* Owns temporary data that is freed when planning ends. */
 };

@@ -2,7 +2,6 @@
 #include "lab/plan/private.h"
 
 #include "base/guess.h"
-#include "crypto/crypto.h"
 #include "localhsm/api-kms.h"
 
 #include <string.h>
@@ -28,45 +27,21 @@ static int step_key_store(struct candidate *candidate, struct error *err UNUSED)
 }
 
 /*
- * Tests whether 'key import pem' accepts this type of public key. The result is cached in
- * '*pem_support', because parsing a key is slow.
+ * A public key is migrated as a PEM file. Only the key's type may affect this decision, because a
+ * plan from an inventory is based on dummy key material, which need not be valid.
  */
-static int test_pem_import(
-    const struct candidate *candidate, signed char *pem_support, struct error *err)
-{
-	struct bytes pem = BYTES_INIT, read = BYTES_INIT;
-	struct error refusal = ERROR_INIT;
-	struct key_object key;
-	int rc =
-	    inventory_open_key(&candidate->planner->source.cluster, candidate->index, &key, err);
-
-	if (rc != 0)
-		return rc;
-	rc =
-	    crypto_public_to_pem(key.public_material.data, key.public_material.len, &pem, &refusal);
-	if (rc == 0)
-		rc = crypto_public_from_pem("", pem.data, pem.len, &read, &refusal);
-	*pem_support = rc == 0 ? 1 : -1;
-	bytes_done(&pem);
-	bytes_done(&read);
-	key_object_done(&key);
-	return plan_internal_error(rc, &refusal, err);
-}
-
 static int step_exportable(struct candidate *candidate, struct error *err)
 {
-	signed char *pem_support = &candidate->planner->pem_support[candidate->key->view.type];
-	int rc;
+	const enum key_type type = candidate->key->view.type;
 
 	if (!is_public(candidate))
 		return plan_step_wrappable(candidate, err);
-	rc = *pem_support == 0 ? test_pem_import(candidate, pem_support, err) : 0;
-	if (rc != 0 || *pem_support > 0)
-		return rc;
+	if (type == KEY_RSA || type == KEY_EC)
+		return 0;
 	return DECIDE(candidate, ROUTE_ROTATE, NULL,
 	    "The 'key import pem' command doesn't accept %s public keys. You must replace the key "
 	    "pair.",
-	    key_type_name(candidate->key->view.type));
+	    key_type_name(type));
 }
 
 static int step_destination_accepts(struct candidate *candidate, struct error *err)

@@ -53,6 +53,8 @@ static const struct {
     {"ed25519", EC("ed25519", 06) PRIVATE("sign"), {"wrap", "rotate", "kms"}},
     {"ed25519-public", EC("ed25519", 06) PUBLIC, {"pem", "rotate", "kms"}},
     {"decrypts", RSA(2048, 01) PRIVATE("decrypt"), {"wrap", "wrap", "kms"}},
+    /* The dummy material of this key isn't valid, which must not affect the plan. */
+    {"decrypts-public", RSA(2048, 01) PUBLIC, {"pem", "pem", "kms"}},
     {"rsa-2304", RSA(2304, 03) PRIVATE("sign"), {"wrap", "wrap", "stays"}},
 };
 
