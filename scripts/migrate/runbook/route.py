@@ -139,6 +139,10 @@ class BaseRoute(abc.ABC):
     def clean_up(self, has_finished: bool) -> None:
         """Runs before the summary, however the migration ended. has_finished is true if migrate returned."""
 
+    def tolerates_drift(self, row: Row) -> bool:
+        """Returns true if a migrated key's copy is still valid although the source key no longer matches the plan."""
+        return row.proof == EARLIER_RUN
+
     # The preflight
 
     def check_options(self) -> None:
@@ -288,7 +292,7 @@ class BaseRoute(abc.ABC):
             self._check_usability()
         for reference, drift in self.source_check.drift.items():
             row = self.results.rows.get(reference)
-            if row and row.result == MIGRATED and row.proof != EARLIER_RUN:
+            if row and row.result == MIGRATED and not self.tolerates_drift(row):
                 self.results.fail(row, f"The key was migrated, but no longer matches the plan. {drift.message}")
         for cluster in self.clusters():
             if self.final_keys(cluster) is None:

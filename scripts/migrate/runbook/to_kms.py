@@ -84,6 +84,9 @@ class Route(CopyingRoute):
     def collect_options(self) -> list[str]:
         return ["--kms", self._region]
 
+    def tolerates_drift(self, row: Row) -> bool:
+        return super().tolerates_drift(row) or self._is_edited_public_key(row)
+
     def aws_commands(self) -> list[str]:
         return ["kms create-key --origin EXTERNAL --key-spec RSA_2048 --key-usage SIGN_VERIFY --description TEXT "
                 "--tags TagKey=KEY,TagValue=VALUE --policy JSON",
@@ -133,9 +136,19 @@ class Route(CopyingRoute):
             row.proof = EARLIER_RUN if drift else EARLIER_PROOFS.get(finished.proof, finished.proof)
             self._check_finished_key(row, drift.message if drift else "")
             return
+        if self._is_edited_public_key(row):
+            return
         key = self.source_check.require_as_planned(row.reference)
         if not private_key:  # A public key has no KMS key of its own: see _follow_private_key.
             self._import_and_verify(row, key)
+
+    def _is_edited_public_key(self, row: Row) -> bool:
+        """Returns true for a public key that was edited or deleted on the source. KMS derives the public key from the
+        private key, so such a change doesn't affect the import.
+        """
+        drift = self.source_check.drift.get(row.reference)
+        return bool(self.plan.keys[row.reference].private_key and drift and (drift.changed or drift.is_deleted)
+                    and not drift.is_another_key)
 
     def _check_finished_key(self, row: Row, detail: str) -> None:
         try:
@@ -308,13 +321,15 @@ class Route(CopyingRoute):
         private_row = self.results.rows.get(self.plan.keys[row.reference].private_key)
         if not private_row or private_row.result != MIGRATED:
             raise Failure("The matching private key was not migrated, and AWS KMS can't import a public key by itself.")
+        is_edited = self._is_edited_public_key(row)
         if private_row.proof != EARLIER_RUN:
-            public, private = map(self.source_check.require_as_planned, (row.reference, private_row.reference))
+            public, private = (self.plan.keys[each.reference].key if is_edited else
+                               self.source_check.require_as_planned(each.reference) for each in (row, private_row))
             if public.material != private.material:
                 raise Failure(f"The plan pairs this public key with the private key {private}, but they don't match. "
                               f"{self.source_check.replan_advice()}")
         row.new_reference, row.proof = private_row.new_reference, PUBLIC_KEY
-        self._succeed(row)
+        self._succeed(row, self.source_check.drift[row.reference].message if is_edited else "")
 
     # The final check
 

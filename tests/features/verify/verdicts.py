@@ -123,6 +123,13 @@ class VerdictTest(lab.LabTest):
             self.assertVerdicts(world, (("restrict_pair", "destination", first), False),
                                 (("restrict_pair", "destination", second), True))
 
+    def test_an_import_into_kms_does_not_depend_on_the_public_key_object(self):
+        for command in "set-attribute --name wrap --value false", "delete":
+            world = self.make_world(worlds.Story("kms", "plain", ()))
+            world.take_step("plan", "estate")
+            self.assertTrue(world.on_key("source", "envelope", command, "public"))
+            self.assertVerdicts(world, (("run",), False), (("run",), False))
+
     def test_a_new_clone_must_not_keep_an_admin_who_was_deleted_from_the_source(self):
         world = self.make_world(worlds.Story("new-clone", "plain", ()))
         world.take_step("plan", "estate")
