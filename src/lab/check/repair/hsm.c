@@ -474,6 +474,17 @@ static bool replacement_fits_quotas(const struct inventory *cluster, uint64_t to
 	return fits_quotas(cluster, cluster->has_lag ? check_count_hsms(to_replace) : 0);
 }
 
+/*
+ * Returns true if a new HSM might reject all clients. Except in strict mode, a new HSM merges the
+ * settings of 'survivors', so it can enforce mutual TLS like one HSM and lack a trust anchor like
+ * another.
+ */
+static bool may_close_new_hsm(const struct inventory *cluster, uint64_t survivors)
+{
+	return !cluster->is_strict && (cluster->mtls_enforced_on & survivors) &&
+	       !check_share_valid_anchor(cluster, survivors);
+}
+
 void repair_choose_replacement(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
@@ -494,6 +505,7 @@ void repair_choose_replacement(struct checker *checker)
 	if (context->has_faults || cluster->state != CLUSTER_ACTIVE ||
 	    !replacement_fits_quotas(cluster, context->to_replace) ||
 	    check_count_hsms(cluster->serving) < cluster->n_hsms ||
+	    may_close_new_hsm(cluster, cluster->serving & ~context->to_replace) ||
 	    (check_closed_hsms(cluster) != 0 &&
 		!access_can_manage_users(cluster, cluster->serving & ~context->to_replace)))
 		context->is_replacement_safe = false;
@@ -604,6 +616,13 @@ void repair_by_replacement(struct checker *checker)
 	else if (!replacement_fits_quotas(cluster, to_replace))
 		advise(checker, " No repair command is shown, because the replacement HSMs would "
 				"exceed the HSM quota. Raise the quota first.");
+	else if (may_close_new_hsm(cluster, survivors))
+		advise(checker,
+		    " No repair command is shown, because a new HSM might enforce mutual TLS "
+		    "without a valid trust anchor. First register the same valid trust anchor on "
+		    "the other HSMs, with 'cluster mtls register-trust-anchor'. If an HSM "
+		    "already has the anchor, the command reports an error but still updates the "
+		    "rest. " NEXT_CHECK);
 	else
 		advise(checker,
 		    " No repair command is shown, because it isn't safe to replace HSMs yet. First "

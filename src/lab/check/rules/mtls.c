@@ -29,6 +29,16 @@ uint64_t check_closed_hsms(const struct inventory *cluster)
 	return closed;
 }
 
+bool check_share_valid_anchor(const struct inventory *cluster, uint64_t hsms)
+{
+	for (size_t i = 0; i < cluster->n_anchors; i++) {
+		if (is_valid(cluster, &cluster->anchors[i]) &&
+		    !(hsms & ~holders_of(cluster, &cluster->anchors[i])))
+			return true;
+	}
+	return false;
+}
+
 /*
  * Returns true if all HSMs that verify client certificates have a valid trust anchor in common. An
  * HSM with no trust anchors accepts all clients, unless it enforces mutual TLS.
@@ -39,12 +49,7 @@ static bool has_common_anchor(const struct inventory *cluster)
 
 	for (size_t i = 0; i < cluster->n_anchors; i++)
 		verifying |= holders_of(cluster, &cluster->anchors[i]);
-	for (size_t i = 0; i < cluster->n_anchors; i++) {
-		if (is_valid(cluster, &cluster->anchors[i]) &&
-		    !(verifying & ~holders_of(cluster, &cluster->anchors[i])))
-			return true;
-	}
-	return false;
+	return check_share_valid_anchor(cluster, verifying);
 }
 
 static void report_lock_out(struct checker *checker)
