@@ -245,6 +245,42 @@ bool access_invalidates_token(
 	return (user->admin_on & user->quorum_on) && !can_approve_on(user, ROLE_ADMIN, enforcing);
 }
 
+static bool has_one_key(const struct inventory_user *user)
+{
+	return inventory_hsms_agree(user->same_key, user->spread.held_by);
+}
+
+bool access_endangers_token(
+    const struct inventory *cluster, enum quorum_service service, const struct inventory_user *user)
+{
+	const unsigned value = approvers_for_service(cluster, service, cluster->serving).value;
+
+	if (!(user->admin_on & user->quorum_on) ||
+	    can_approve_on(user, ROLE_ADMIN, cluster->serving))
+		return false;
+	return !has_one_key(user) ||
+	       approvers_for_value(cluster, value).ready_after_repairs >= value;
+}
+
+const struct inventory_user *access_find_doubtful_approver(
+    const struct inventory *cluster, enum quorum_service service)
+{
+	uint64_t enforcing = 0;
+	struct approvers others = {
+	    .value = find_enforcing_hsms(cluster, service, cluster->serving, &enforcing)};
+	const struct inventory_user *doubtful = NULL;
+
+	for (size_t i = 0; enforcing != 0 && i < cluster->n_users; i++) {
+		const struct inventory_user *user = &cluster->users[i];
+
+		if (has_one_key(user))
+			add_approver(&others, user, ROLE_ADMIN, enforcing, enforcing);
+		else if (can_approve_on(user, ROLE_ADMIN, enforcing))
+			doubtful = user;
+	}
+	return others.ready_after_repairs < others.value ? doubtful : NULL;
+}
+
 struct approvers approvers_for_value(const struct inventory *cluster, unsigned value)
 {
 	return count_admin_approvers(cluster, value, cluster->serving);

@@ -80,6 +80,19 @@ struct approvers approvers_for_service(
  */
 bool access_invalidates_token(const struct inventory *cluster, enum quorum_service service,
     const struct inventory_user *user);
+/*
+ * Returns true if this admin shouldn't sign, although the HSMs that require approval might accept
+ * the signature. Either the admin has several signing keys and might use the wrong one, or other
+ * admins can approve instead and a repaired quorum value would make more HSMs verify the token.
+ */
+bool access_endangers_token(const struct inventory *cluster, enum quorum_service service,
+    const struct inventory_user *user);
+/*
+ * Returns an admin whose approval 'service' needs, but whose signing key differs between HSMs, or
+ * NULL. The HSMs that require approval might have an old key, which the admin might have discarded.
+ */
+const struct inventory_user *access_find_doubtful_approver(
+    const struct inventory *cluster, enum quorum_service service);
 /* Counts the admins who could approve an operation if every HSM had the quorum value 'value'. */
 struct approvers approvers_for_value(const struct inventory *cluster, unsigned value);
 /*

@@ -227,7 +227,11 @@ def type_once(estate, known, finding, password):
             return bool(session.ask(command))
         barred = set(re.findall(r"Don't ask user (\w+) to approve", finding["message"]))
         if role_of(name) == "admin":
-            return bool(session.approved(command, finding["approval"], sorted(set(known.of_role("admin")) - barred)))
+            # In strict mode, a rejected token still changes the HSMs that require no approval. Like a real operator,
+            # ask only the admins who have a signing key.
+            registered = {user["username"] for user in session.ask("user list")["users"] if user["quorum"]}
+            signers = registered.intersection(known.of_role("admin")) - barred
+            return bool(session.approved(command, finding["approval"], sorted(signers)))
         reference = finding["key-reference"]
         signers = known.keys[reference].users - barred
         return bool(session.approved(command, finding["approval"], sorted(signers),

@@ -24,11 +24,11 @@ import recipes
 from checking import COLLECT, role_of
 from mishaps import FAR_REGION, SOUND_WORLDS, draw, make_world
 from oracle import MIXED, find_truth
-from people import State, follow
+from people import OTHER_KEY, State, follow
 
 # These are regression tests: every seed except the first has caused a failure in the past.
 SEEDS = (1, 2019, 2022, 2087, 2203, 4076, 4094, 5114, 6001, 6172, 7305, 8022, 8066, 8254, 8337, 62633125,
-         62640012, 62640070, 62670041, 62670060)
+         62640012, 62640070, 62670041, 62670060, 64141865, 64141881)
 # The number of times that the oracle retries an operation before concluding that it is impossible. Requests go to a
 # random HSM, so an operation that works on only one of three HSMs fails 41 times in a row with odds of 1 in 16 million.
 RETRIES = 40
@@ -308,6 +308,40 @@ class Worlds(lab.LabTest):
         label = ("key", reference, "label")
         truth = trial.truth(State(trial.estate), lambda truth: truth.seen.get(label) != MIXED, False)
         self.assertEqual(truth.seen.get(label), MIXED)
+
+    def test_hsm_is_replaced_only_after_the_others_share_a_trust_anchor(self):
+        trial = Trial(self.lab, "guarded", [])
+        world = trial.world
+        for hsm, change in zip(world.hsms(), (world.enforce, world.drop_anchor)):
+            world.localhsm(f"fault set --hsm-id {hsm} --kind lost-write")
+            change()
+            world.localhsm("fault clear")
+        finding, = (each for each in trial.check()["findings"] if each["rule"] == "mtls-anchor")
+        self.assertNotIn("command", finding)
+        self.assertIn("First register the same valid trust anchor", finding["message"])
+        world.admin("cluster mtls register-trust-anchor --path root.crt", "cluster")
+        finding, = (each for each in trial.check()["findings"] if "command" in each)
+        self.assertTrue(follow(trial.estate, trial.known, finding))
+        self.assertEqual(trial.check()["counts"]["critical"], 0)
+
+    def test_repair_waits_for_an_approver_whose_key_differs(self):
+        trial = Trial(self.lab, "guarded", [])
+        world = trial.world
+        first, *others = world.hsms()
+        world.localhsm(f"fault set --hsm-id {first} --kind lost-write")
+        world.shrink_board()
+        world.localhsm("fault clear")
+        for hsm in others:
+            world.localhsm(f"fault set --hsm-id {hsm} --kind lost-write")
+        world.register("officer1", OTHER_KEY)
+        world.localhsm("fault clear")
+        world.be_strict()
+        report = trial.check()
+        self.assertEqual(commands_of(report), [])
+        self.assertIn("requires approval from user officer1, whose signing key differs", str(report))
+        world.register("officer1", OTHER_KEY)
+        finding, = (each for each in commands_of(trial.check()) if "user delete" in each["command"])
+        self.assertTrue(follow(trial.estate, trial.known, finding))
 
     def test_check_agrees_with_the_oracle_on_generated_clusters(self):
         rounds = int(os.environ.get("LOCALHSM_TEST_ROUNDS", "0"))

@@ -192,11 +192,13 @@ bool repair_run_as_user(
 bool repair_run_as_admin(struct checker *checker, enum quorum_service service)
 {
 	const struct inventory *cluster = checker->cluster;
-	const struct inventory_user *admin = checker->repairs.admin;
+	const struct inventory_user *admin = checker->repairs.admin, *doubtful = NULL;
 	struct approvers approvers = {.value = QUORUM_OFF};
 
-	if (service < QUORUM_VALUES)
+	if (service < QUORUM_VALUES) {
 		approvers = approvers_for_service(cluster, service, cluster->serving);
+		doubtful = access_find_doubtful_approver(cluster, service);
+	}
 	if (!admin)
 		return defer_repair(
 		    checker, "First make sure that at least one admin can log in to all HSMs.");
@@ -204,15 +206,27 @@ bool repair_run_as_admin(struct checker *checker, enum quorum_service service)
 		return defer_repair(checker,
 		    "This change requires quorum approval, but too few admins can approve "
 		    "it. First fix the problem that the 'quorum-unmet' rule reports.");
+	if (doubtful) {
+		advise(checker,
+		    " This change requires approval from user %s, whose signing key differs "
+		    "between HSMs. The HSMs that require approval might accept only the user's "
+		    "old key.",
+		    doubtful->name);
+		return defer_repair(checker,
+		    "If that user can log in, first ask the user to register a signing key again.");
+	}
 	if (!run_as(checker, admin, checker->repairs.any_admin_works,
 		approvers.value >= QUORUM_MIN ? quorum_service_name(service) : NULL))
 		return false;
 	for (size_t i = 0; checker->terms.approval && i < cluster->n_users; i++) {
-		if (access_invalidates_token(cluster, service, &cluster->users[i]))
+		const struct inventory_user *user = &cluster->users[i];
+		const bool is_rejected = access_invalidates_token(cluster, service, user);
+
+		if (is_rejected || access_endangers_token(cluster, service, user))
 			advise(checker,
-			    " Don't ask user %s to approve the change, because some HSMs would "
+			    " Don't ask user %s to approve the change, because some HSMs %s "
 			    "reject that user's signature.",
-			    cluster->users[i].name);
+			    user->name, is_rejected ? "would" : "might");
 	}
 	return true;
 }
