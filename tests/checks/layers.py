@@ -43,6 +43,8 @@ LAYERS = {
     "src/lab/doctor": ["src/lab/document"],
     "src/lab/document": ["src/json"],
     "src/lab/drill": [],
+    "src/lab/drill/checks": [],
+    "src/lab/drill/isolation": [],
     "src/lab/drill/output": ["src/json", "src/lab/document"],
     "src/lab/drill/state": STORAGE + ["src/partition", "src/kms"],
     "src/lab/inventory": STORAGE + ["src/partition", "src/topology", "src/kms", "src/lab/inventory-reader"],

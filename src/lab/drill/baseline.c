@@ -7,6 +7,8 @@
 #include "base/text.h"
 #include "base/time.h"
 #include "lab/child.h"
+#include "lab/drill/checks.h"
+#include "lab/drill/isolation.h"
 #include "localhsm/estate.h"
 
 #include <string.h>

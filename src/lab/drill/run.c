@@ -1,7 +1,7 @@
 /*
  * Coordinates a drill. The steps are:
  *
- * 1. Copy the user's files, and choose how to protect the original files (isolation.c).
+ * 1. Copy the user's files, and choose how to protect the original files (isolation.h).
  * 2. Run the command twice to get a baseline (baseline.c).
  * 3. Choose the trials (choose.c), and run them in parallel (trial.c).
  * 4. Under different conditions, repeat some of the trials that passed.
@@ -13,6 +13,7 @@
 
 #include "base/files.h"
 #include "base/ports.h"
+#include "lab/drill/isolation.h"
 #include "lab/run.h"
 #include "localhsm/estate.h"
 
@@ -24,9 +25,18 @@
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 
 #define POLL_MS 5
+
+int64_t drill_monotonic_ms(void)
+{
+	struct timespec now;
+
+	(void)clock_gettime(CLOCK_MONOTONIC, &now);
+	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+}
 
 static _Noreturn void work(
     struct setup *setup, size_t number, struct drill_trial *trial, const int stop[2])

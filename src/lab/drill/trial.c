@@ -8,6 +8,7 @@
 #include "base/guess.h"
 #include "base/scratch.h"
 #include "base/time.h"
+#include "lab/drill/checks.h"
 #include "lab/drill/isolation.h"
 #include "lab/run.h"
 #include "localhsm/estate.h"
@@ -24,6 +25,13 @@
  */
 #define CATCH_UP_MINUTES (6 * 60)
 #define RESULT_MAX ((size_t)256 << 20)
+
+const char *trial_path(
+    const struct setup *setup, size_t number, const char *name, char path[PATH_MAX])
+{
+	(void)snprintf(path, PATH_MAX, "%s/%zu/%s", setup->request->workspace, number, name);
+	return path;
+}
 
 int trial_open_estate(
     const struct setup *setup, size_t number, struct estate **estate, struct error *err)

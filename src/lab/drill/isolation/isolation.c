@@ -2,7 +2,7 @@
  * Isolates the tested command from the user's files, using the strongest method that the system
  * allows.
  */
-#include "lab/drill/isolation.h"
+#include "lab/drill/isolation/private.h"
 
 #include "base/files.h"
 #include "base/sandbox.h"
@@ -383,6 +383,16 @@ int isolation_fall_back(const struct setup *setup, bool *has_changed, struct err
 {
 	*has_changed = fallback_advance(setup);
 	return *has_changed ? arrange(setup, err) : 0;
+}
+
+const char *isolation_working_directory(const struct setup *setup)
+{
+	return setup->isolation->directory;
+}
+
+bool isolation_is_temporary(const struct setup *setup, const char *path)
+{
+	return setup->isolation->temporary && path_within(setup->isolation->temporary, path);
 }
 
 void isolation_end(struct setup *setup, struct drill *drill)

@@ -3,7 +3,7 @@
  * state: a process never works again, or the command skips a failed operation and reports success.
  * The evidence is the log TRIAL_EVENTS, which is compared with the logs of the baseline runs.
  */
-#include "lab/drill/private.h"
+#include "lab/drill/checks.h"
 
 #include "base/array.h"
 #include "base/files.h"

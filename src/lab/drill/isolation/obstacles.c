@@ -3,7 +3,7 @@
  * kernel doesn't notify us of denied operations, so the command's error messages are the only
  * evidence.
  */
-#include "lab/drill/isolation.h"
+#include "lab/drill/isolation/private.h"
 
 #include "base/files.h"
 #include "base/sandbox.h"

@@ -6,7 +6,7 @@
  * and allow every sibling along the way. As a side effect, the command can't create files directly
  * in the directory's ancestors.
  */
-#include "lab/drill/isolation.h"
+#include "lab/drill/isolation/private.h"
 
 #include "base/files.h"
 

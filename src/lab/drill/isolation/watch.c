@@ -6,7 +6,7 @@
  * Other programs keep running during a drill, so a change counts only if the command could have
  * made it. The neighbors mostly belong to those programs, so they are compared only once.
  */
-#include "lab/drill/isolation.h"
+#include "lab/drill/isolation/private.h"
 
 #include "base/array.h"
 #include "base/files.h"

@@ -6,7 +6,7 @@
  * The failed run shows what the command does to the target, so the original is shared only if the
  * command left the copy's data intact. If sharing doesn't help, the copies are restored.
  */
-#include "lab/drill/isolation.h"
+#include "lab/drill/isolation/private.h"
 
 #include "base/files.h"
 #include "base/sandbox.h"

@@ -5,7 +5,7 @@
  * /proc shows the servers of all estates, but only in our own container. The servers of the user's
  * estates are also found through their locks, which server_start() describes.
  */
-#include "lab/drill/isolation.h"
+#include "lab/drill/isolation/private.h"
 
 #include "base/locks.h"
 #include "base/process.h"

@@ -3,7 +3,7 @@
  * target of each such link becomes private too. Each trial's copy of the link then points to the
  * trial's copy of the target.
  */
-#include "lab/drill/isolation.h"
+#include "lab/drill/isolation/private.h"
 
 #include "base/files.h"
 #include "base/sandbox.h"

@@ -2,7 +2,7 @@
  * Searches files and strings for a password or a wrapped key. Only a fingerprint of the data is
  * known, so the search uses a rolling hash.
  */
-#include "lab/drill/private.h"
+#include "lab/drill/checks.h"
 
 #include "base/files.h"
 #include "lab/drill/isolation.h"

@@ -1,5 +1,5 @@
 /* Lists directories for the copies, the search for links, and the comparison after each run. */
-#include "lab/drill/isolation.h"
+#include "lab/drill/isolation/private.h"
 
 #include "base/array.h"
 

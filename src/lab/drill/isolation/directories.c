@@ -1,5 +1,5 @@
 /* Finds the directories in which a script usually keeps state, besides the working directory. */
-#include "lab/drill/isolation.h"
+#include "lab/drill/isolation/private.h"
 
 #include "base/array.h"
 #include "base/files.h"

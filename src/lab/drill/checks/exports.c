@@ -3,7 +3,7 @@
  * are stored in files, outside the estate, so this check counts the wrapped keys in the script's
  * files.
  */
-#include "lab/drill/private.h"
+#include "lab/drill/checks.h"
 
 #include "base/plural.h"
 

@@ -7,7 +7,7 @@
  * directories are filled with links too, so that paths that contain ".." lead to the same shared
  * files as they do in a mount namespace.
  */
-#include "lab/drill/isolation.h"
+#include "lab/drill/isolation/private.h"
 
 #include <string.h>
 

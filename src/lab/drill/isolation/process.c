@@ -2,7 +2,7 @@
  * Runs the tested command once under 'localhsm run', enforces the time limit, and kills any
  * leftover processes.
  */
-#include "lab/drill/isolation.h"
+#include "lab/drill/isolation/private.h"
 
 #include "base/guess.h"
 #include "base/sandbox.h"
@@ -35,14 +35,6 @@
 #define SYNCHRONIZATION_MINUTES 6
 #define STATUS_TIMED_OUT 124
 #define STATUS_NOT_STARTED 125
-
-int64_t drill_monotonic_ms(void)
-{
-	struct timespec now;
-
-	(void)clock_gettime(CLOCK_MONOTONIC, &now);
-	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
 
 static bool set_environment(const struct setup *setup, size_t number, const char *target)
 {

@@ -1,5 +1,5 @@
 /* Mounts a trial's private copies over the user's files, in a new mount namespace. */
-#include "lab/drill/isolation.h"
+#include "lab/drill/isolation/private.h"
 
 #include "base/files.h"
 

@@ -2,7 +2,7 @@
  * Rewrites the paths in the client configuration files to point to a trial's private copies of the
  * user's files.
  */
-#include "lab/drill/isolation.h"
+#include "lab/drill/isolation/private.h"
 
 #include "base/files.h"
 #include "json/json.h"

@@ -2,10 +2,11 @@
  * Checks that a command that reports success has written the same output files as in the baseline
  * run. The contents aren't compared, because signatures and new keys differ from run to run.
  */
-#include "lab/drill/isolation.h"
+#include "lab/drill/checks.h"
 
 #include "base/array.h"
 #include "base/files.h"
+#include "lab/drill/isolation.h"
 
 #include <errno.h>
 #include <fts.h>
@@ -17,17 +18,18 @@ static const char *locate(
     const struct setup *setup, size_t number, const char *name, char path[PATH_MAX])
 {
 	return trial_file(setup, number,
-	    pool_format(setup->pool, "%s/%s", setup->isolation->directory, name), path);
+	    pool_format(setup->pool, "%s/%s", isolation_working_directory(setup), name), path);
 }
 
 /* Returns true if the baseline run created or modified the file, and the file is not empty. */
 static bool was_written(const struct setup *setup, size_t number, const char *name)
 {
-	const char *original = pool_format(setup->pool, "%s/%s", setup->isolation->directory, name);
+	const char *original =
+	    pool_format(setup->pool, "%s/%s", isolation_working_directory(setup), name);
 	struct stat before, after;
 	char path[PATH_MAX];
 
-	if (setup->isolation->temporary && path_within(setup->isolation->temporary, original))
+	if (isolation_is_temporary(setup, original))
 		return false;
 	if (lstat(trial_file(setup, number, original, path), &after) != 0 ||
 	    !S_ISREG(after.st_mode) || after.st_size == 0)
@@ -41,7 +43,7 @@ int outputs_learn(struct setup *setup, struct error *err)
 {
 	struct drill_names *outputs = &setup->outputs;
 	char root[PATH_MAX];
-	const size_t len = strlen(trial_file(setup, 0, setup->isolation->directory, root));
+	const size_t len = strlen(trial_file(setup, 0, isolation_working_directory(setup), root));
 	FTS *tree = fts_open((char *[]){root, NULL}, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
 
 	if (!tree)

@@ -2,7 +2,7 @@
  * Rewrites absolute paths so that they refer to a trial's private copies instead of the user's
  * files.
  */
-#include "lab/drill/isolation.h"
+#include "lab/drill/isolation/private.h"
 
 #include "base/files.h"
 #include "base/sandbox.h"

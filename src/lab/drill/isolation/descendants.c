@@ -1,7 +1,7 @@
 /*
  * Scans /proc for the tested command's processes, to measure how long they sleep and to kill them.
  */
-#include "lab/drill/isolation.h"
+#include "lab/drill/isolation/private.h"
 
 #include "base/process.h"
 

@@ -1,5 +1,5 @@
 /* Copies the user's files into the template, and the template and the estate into each trial. */
-#include "lab/drill/isolation.h"
+#include "lab/drill/isolation/private.h"
 
 #include "base/files.h"
 #include "base/ports.h"
@@ -21,13 +21,6 @@
  * all.
  */
 #define BLOCK 4096
-
-const char *trial_path(
-    const struct setup *setup, size_t number, const char *name, char path[PATH_MAX])
-{
-	(void)snprintf(path, PATH_MAX, "%s/%zu/%s", setup->request->workspace, number, name);
-	return path;
-}
 
 const char *trial_file(
     const struct setup *setup, size_t number, const char *path, char buffer[PATH_MAX])

@@ -3,7 +3,7 @@
  * password that the command uses. A password counts as saved if it appears in the command's files,
  * output, arguments, or environment.
  */
-#include "lab/drill/private.h"
+#include "lab/drill/checks.h"
 
 #include <string.h>
 

@@ -4,7 +4,7 @@
  * command that ignores its input never blocks, and the input remains available to the calling
  * shell.
  */
-#include "lab/drill/isolation.h"
+#include "lab/drill/isolation/private.h"
 
 #include <errno.h>
 #include <fcntl.h>

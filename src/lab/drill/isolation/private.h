@@ -1,0 +1,451 @@
+/*
+ * Keeps the tested command from changing the user's files during a drill.
+ *
+ * The command uses a set of private directories: the working directory, its parent, the home
+ * directory, the script's directory, and the targets of the links that lead out of these. The
+ * working directory is copied in full. The others can be large, so each is replaced by one of:
+ *
+ * - An overlay mount. This requires a mount namespace.
+ * - A mirror, which is a copy that is limited in size. The user's links, and the absolute paths in
+ *   the command's arguments and environment, are rewritten to point to the mirror.
+ *
+ * The copies and the overlays' upper layers are stored under TRIAL_FILES, at their original
+ * absolute paths. They are first created in a template, which is then copied for each trial.
+ *
+ * The originals fall into two classes:
+ *
+ * - A guarded original must not change. Mounts or Landlock block writes to it if the system allows
+ *   either, and a change stops the drill.
+ * - A correct command may change any other original, such as a log file that is too large to copy.
+ *   If a link leads there, it is named before the command runs. A change causes a warning.
+ *
+ * If the first run fails because of the chosen arrangement, the drill tries another one.
+ */
+#ifndef LOCALHSM_LAB_DRILL_ISOLATION_PRIVATE_H
+#define LOCALHSM_LAB_DRILL_ISOLATION_PRIVATE_H
+
+#include "lab/cover.h"
+#include "lab/drill/isolation.h"
+
+#include <sys/stat.h>
+#include <sys/types.h>
+
+/* In a Git worktree or submodule, the file .git has this text and the path of the repository. */
+#define GIT_FILE_PREFIX "gitdir: "
+
+/*
+ * Describes a directory, other than the working directory, that is copied or overlaid for each
+ * trial.
+ */
+struct private_directory {
+	const char *path; /* The absolute path, with symbolic links resolved. */
+	/*
+	 * True if write protection for this directory is optional. An optional directory is left
+	 * unprotected if an overlay can't be mounted on it. If the system has no mount namespaces,
+	 * this exemption applies only to world-writable directories such as /tmp.
+	 */
+	bool is_optional;
+	/*
+	 * True if the directory is isolated with an overlay mount. Otherwise, it is replaced by a
+	 * mirror.
+	 */
+	bool has_overlay;
+	/*
+	 * If true, the directory's files are represented by symbolic links instead of copies. We do
+	 * this for the home directory when HOME is unset, because we then can't point programs to
+	 * the copies by changing HOME.
+	 */
+	bool only_links;
+	/*
+	 * True if the path is private only because a link leads to it or near it. Such a path can
+	 * also be a single file, or not exist yet.
+	 */
+	bool is_target;
+};
+struct private_directories {
+	/* The list is sorted so that a directory precedes its subdirectories. */
+	struct private_directory *items;
+	size_t count;
+};
+
+/*
+ * A link is one of the user's symbolic links, or a .git file that names a repository. The enclosing
+ * Git checkout, and a path such as ../../shared in the tested script, count as links with no path.
+ */
+struct user_link {
+	const char *path; /* May be NULL. */
+	const char *target;
+	bool leads_out; /* True if the target needs protection of its own. */
+};
+
+struct tcp_ports {
+	unsigned *items;
+	size_t count;
+};
+
+struct landlock {
+	/* The file descriptor of the Landlock ruleset, or -1 if Landlock is not in use. */
+	int ruleset;
+	uint64_t rights; /* The file operations that the ruleset restricts. */
+	/* True if the Landlock ruleset blocks every way of changing a file's contents. */
+	bool protects_files;
+	/*
+	 * True if the Landlock ruleset blocks connections to the user's 'localhsm serve' processes.
+	 */
+	bool protects_ports;
+	/*
+	 * True if the tested command may create files in world-writable directories such as /tmp.
+	 */
+	bool allows_public;
+};
+
+/* A directory can be huge, so a listing stops after about this many files. */
+#define LISTING_MAX 20000
+
+/* The metadata of the files in some directory trees. Set 'setup', and free 'pool'. */
+struct listing {
+	const struct setup *setup;
+	/* Returns true for a file or directory that the listing must omit. May be NULL. */
+	bool (*is_skipped)(const struct setup *setup, const char *path);
+	struct pool pool;
+	struct listed_file {
+		const char *path;
+		struct statx status;
+		bool is_root, has_listed_entries;
+	} * items;
+	size_t count;
+};
+
+/* Copies directory trees in breadth-first order. Add their roots to 'pending'. */
+struct copy {
+	enum copy_kind { COPY_CLIENT, COPY_WORKING_DIRECTORY, COPY_MIRROR, COPY_TRIAL } kind;
+	const struct setup *setup; /* NULL for COPY_CLIENT. */
+	struct pool *pool;
+	const struct ports *ports;
+	const char *from, *to; /* Each path below 'from' is copied to the same path below 'to'. */
+	size_t trial;          /* The trial's number, for COPY_TRIAL. */
+	/* The size limits in bytes, for one file or one directory's entries, and for the rest. */
+	uint64_t item_max, left;
+	struct drill_names pending, directories;
+};
+
+struct isolation {
+	const char *directory; /* The working directory, with symbolic links resolved. */
+	struct covers covers;
+	/* These fields describe the user's files. They don't depend on the arrangement. */
+	struct private_directories wanted;
+	struct user_link *links;
+	size_t n_links;
+	struct drill_names special;   /* The sockets and named pipes. */
+	struct drill_names mentioned; /* See directories_read_paths(). */
+
+	/* The link targets that fallback_advance() chose not to copy, and those to guard. */
+	struct drill_names shared, read_only;
+	enum fallback {
+		FALLBACK_HARD_CODED,
+		FALLBACK_LINK_TEXT,
+		FALLBACK_UNDO,
+		FALLBACK_NONE
+	} fallback;
+
+	/* The remaining fields describe the current arrangement. */
+	struct private_directories others; /* The private directories besides the working one. */
+	struct drill_names guarded;
+	struct drill_names exposed;  /* The link targets that have no copy. */
+	struct drill_names uncopied; /* See struct drill. */
+	/* The originals to which the directories above the mirrors link. */
+	struct drill_names neighbors;
+	struct listing neighbors_before;
+	bool has_mounts;
+	/* A clause that says why 'has_mounts' is false, for use after "because". */
+	const char *why_no_mounts;
+	/*
+	 * The path of the tested command's temporary directory, or NULL for the default location
+	 * inside the trial's directory. Any other location is inside the sandboxed version of one
+	 * of the user's directories.
+	 */
+	const char *temporary;
+	/* The index of the next location that isolation_allow_rename() will try for TMPDIR. */
+	size_t next_temporary;
+	struct landlock landlock;
+	struct tcp_ports endpoints; /* The ports of the user's own 'localhsm serve' processes. */
+	/* The buffered standard input, or NULL if there is no input to replay. */
+	struct input *input;
+};
+
+/* isolation.c */
+
+/*
+ * Call these two functions in the child process, before it executes the tested command. On failure,
+ * both return false and set errno.
+ *
+ * isolation_enter() makes the process use the trial's copies of the user's files. It may rewrite
+ * the paths in 'argv'.
+ *
+ * isolation_describe() saves the environment variables that define the sandbox, so that a
+ * subprocess can find their values even if it starts with an empty environment.
+ */
+MUST_CHECK bool isolation_enter(const struct setup *setup, size_t number, const char **argv);
+MUST_CHECK bool isolation_describe(const struct setup *setup, size_t number);
+/*
+ * Warns the user, unless this drill has already printed the same warning. Workers may call this
+ * function too.
+ */
+void isolation_warn(const struct setup *setup, const char *text);
+/* Unless 'paths' is empty, warns with the paths between the texts 'before' and 'after'. */
+void isolation_warn_about(const struct setup *setup, const char *before,
+    const struct drill_names *paths, const char *after);
+
+/* directories.c */
+
+/*
+ * Lists the directories that must be copied for each trial, in addition to the working directory.
+ */
+void directories_find(const struct setup *setup, struct private_directories *found);
+/*
+ * Adds the absolute paths in a text file, and the paths that contain "../..", to the mentioned
+ * paths. directories_find() does this for the tested command line and its scripts.
+ */
+void directories_read_paths(const struct setup *setup, const char *file);
+/* Returns the outermost entry of 'directories' that contains 'path', or NULL if there is none. */
+const struct private_directory *directories_containing(
+    const struct private_directories *directories, const char *path);
+/* Returns true if 'path' is one of the directories in 'trees', or is below one of them. */
+bool trees_contain(const struct drill_names *trees, const char *path);
+/* Returns false for the mirror of a link's target, because a correct command may write there. */
+bool directory_is_guarded(const struct private_directory *directory);
+/*
+ * Returns true for the home directory if HOME is unset, unless it contains the working directory.
+ * The command then has no reason to use the directory, so we don't search it or report on it.
+ */
+bool directory_is_unused(const struct setup *setup, const struct private_directory *directory);
+/* Returns true for a directory such as /tmp, in which every user can create files. */
+bool directory_is_public(const char *path);
+/* Returns true for a directory such as / or /proc, which can never be private. */
+bool directory_is_system(const char *path);
+/*
+ * Returns true for a system directory, a public one, or one such as /var that holds the files of
+ * many unrelated programs.
+ */
+bool directory_is_common(const char *path);
+/* Returns true for a compiled program, a device, or a path in a directory such as /usr/lib. */
+bool path_is_installed(const char *path);
+
+/* listing.c */
+
+/* Appends the paths of a directory's entries in sorted order. Returns false if it is unreadable. */
+bool listing_read_directory(struct pool *pool, const char *path, struct drill_names *entries);
+/*
+ * Adds the paths in 'roots' and the files below them, in breadth-first order. Returns false if it
+ * stopped at LISTING_MAX. That limit doesn't apply to the working directory.
+ */
+bool listing_add(struct listing *listing, const char *const *roots, size_t n_roots);
+/* Returns true if the current user owns the file or can write to it. */
+bool listed_file_is_changeable(const struct listed_file *file);
+
+/* links.c */
+
+/* Reads the text of a symbolic link or a .git file. Returns false for any other file. */
+MUST_CHECK bool links_read(const char *path, char text[PATH_MAX]);
+/* Like realpath(3), but also follows a .git file, and a link whose target doesn't exist. */
+MUST_CHECK bool links_resolve(const char *path, char real[PATH_MAX]);
+/*
+ * Searches the working directory, the client configuration, and the directories in 'found' for
+ * links that lead elsewhere, and adds their targets to 'found'.
+ */
+void links_find_targets(const struct setup *setup, struct private_directories *found);
+/* Returns the root of the Git checkout that contains 'directory', or NULL. */
+const char *links_find_checkout(struct pool *pool, const char *directory);
+/* Returns false if the template has only a link to the original file 'real'. */
+bool links_lead_to_copy(const struct setup *setup, const char *real);
+/* Returns the text for a trial's copy of 'link', a link in the template that contains 'text'. */
+const char *links_retarget(
+    const struct setup *setup, size_t number, const char *link, const char *text);
+/* Returns true if the text of one of the user's links is different in the trials. */
+bool links_is_rewritten(const struct setup *setup, const struct user_link *link);
+/*
+ * Call this after mirror_build(). It records the links that the trials rewrite, and warns about the
+ * targets that stay exposed. Fails with ERR_RUN.
+ */
+MUST_CHECK int links_finish(const struct setup *setup, struct error *err);
+
+/* fallback.c */
+
+/* Before the first run, names the link targets that fallback_advance() might choose. */
+void fallback_announce(const struct setup *setup);
+/*
+ * After the first baseline run has failed, chooses the link targets that the next
+ * attempt shouldn't copy. Returns false if there is nothing left to try.
+ */
+bool fallback_advance(const struct setup *setup);
+
+/* mounts.c */
+
+/* Returns false if an overlay on the directory would hide a mount, or could break the command. */
+bool mounts_allow_overlay(const struct setup *setup, const struct private_directory *directory);
+/*
+ * Enters a new mount namespace, and mounts private copies over the user's files. 'sandbox' is the
+ * directory that contains the copies. It is either a trial's directory or the top-level temporary
+ * directory that all trials share. On failure, returns false and sets errno.
+ */
+MUST_CHECK bool mounts_enter(const struct setup *setup, const char *sandbox);
+
+/* redirect.c */
+
+/*
+ * If the trial has its own copy of the file at the absolute path 'path', appends the path of that
+ * copy to 'out' and returns true.
+ */
+bool redirect_path(const struct setup *setup, size_t number, const char *path, struct bytes *out);
+/*
+ * Returns a copy of an argument or NAME=VALUE string, in which paths point to the trial's copies of
+ * the user's files. The caller must free the result. Returns NULL if memory runs out.
+ */
+char *redirect_word(const struct setup *setup, size_t number, const char *word);
+
+/* copy.c */
+
+/*
+ * Prepares to copy the user's files to the template. The caller must then add paths to 'pending',
+ * and set the size limits, which start at zero.
+ */
+struct copy copy_to_template(const struct setup *setup, enum copy_kind kind);
+/*
+ * Copies the pending paths and the files below them. A path stays pending if it is unreadable or a
+ * socket, or if it doesn't fit in a mirror. Fails with ERR_RUN or ERR_INTERRUPTED.
+ */
+MUST_CHECK int copy_pending(struct copy *copy, struct error *err);
+/*
+ * Creates a link to each pending path that the template lacks, and leaves only those paths pending.
+ * The user's own links are copied instead. Fails with ERR_RUN.
+ */
+MUST_CHECK int copy_as_links(struct copy *copy, struct error *err);
+/* Gives the copied directories their original permissions and times. Call this last. */
+void copy_finish(const struct copy *copy);
+/* Creates the directories that lead to 'path' in the template. Fails with ERR_RUN. */
+MUST_CHECK int copy_ancestors(const struct setup *setup, const char *path, struct error *err);
+/* Replaces the template with one that contains only the working directory. Fails with ERR_RUN. */
+MUST_CHECK int copy_working_directory(const struct setup *setup, struct error *err);
+
+/* mirror.c */
+
+/*
+ * Adds a mirror of each private directory that has no overlay to the template, and warns about the
+ * files that don't fit. Fails with ERR_RUN.
+ */
+MUST_CHECK int mirror_build(const struct setup *setup, struct error *err);
+
+/* landlock.c */
+
+/* Returns true if the kernel's Landlock can block every write to a file. */
+bool landlock_is_complete(void);
+/*
+ * Creates the Landlock ruleset that restricts every run of the tested command, if the kernel
+ * supports Landlock. Fails with ERR_RUN.
+ */
+MUST_CHECK int landlock_prepare(const struct setup *setup, struct error *err);
+/* Closes the ruleset, if there is one, and resets the other fields. */
+void landlock_done(struct landlock *landlock);
+/*
+ * Applies the Landlock ruleset, if there is one, to this process and its descendants. On failure,
+ * returns false and sets errno.
+ */
+MUST_CHECK bool landlock_enter(const struct landlock *landlock);
+/* Returns true if Landlock keeps the command from creating, modifying, and deleting 'path'. */
+bool landlock_blocks_writes(const struct setup *setup, const char *path);
+
+/* endpoints.c */
+
+/*
+ * Lists the TCP ports on which 'localhsm serve' processes are listening in our network namespace.
+ */
+void endpoints_find(const struct setup *setup, struct tcp_ports *ports);
+/* Returns true if the command might reach a server that can change one of the user's estates. */
+bool endpoints_are_reachable(const struct setup *setup);
+bool endpoints_include(const struct tcp_ports *ports, unsigned port);
+
+/* client.c */
+
+/*
+ * Rewrites the paths in a trial's client configuration files to point to its private copies of the
+ * user's files. Fails with ERR_RUN.
+ */
+MUST_CHECK int client_redirect_paths(const struct setup *setup, size_t number, struct error *err);
+
+/* descendants.c */
+
+/*
+ * If the tested command sleeps longer than this, we treat it as hung. Scripts commonly sleep for up
+ * to a minute between retries.
+ */
+#define PAUSE_MAX_MS 65000
+#define SLEEPERS_MAX 256
+
+/*
+ * Tracks the sleeping threads of the tested command. To initialize it, set 'seen' to the start time
+ * and all other fields to zero.
+ */
+struct pauses {
+	struct sleeper {
+		pid_t thread;
+		/* The thread's context switch count, which changes whenever the thread wakes up. */
+		unsigned long switches;
+		int64_t since;
+	} sleepers[SLEEPERS_MAX];
+	size_t count;
+	/* The time of the last sample, and the longest sleep so far, both in milliseconds. */
+	int64_t seen, longest;
+};
+
+/* Kills all descendants of this process, and waits for them to exit. */
+void descendants_kill(void);
+/* Samples the tested command's threads, and updates the longest uninterrupted sleep seen so far. */
+void descendants_track_pauses(pid_t session, int64_t now, struct pauses *pauses);
+
+/* watch.c */
+
+/* Lists the files to compare after a run. The caller must free the listing's pool. */
+void watch_begin(const struct setup *setup, struct listing *listing);
+/*
+ * Fails with ERR_RUN if the command might have changed a guarded file or an estate since
+ * watch_begin(). Warns about other changes.
+ */
+MUST_CHECK int watch_check(
+    const struct setup *setup, const struct listing *before, struct error *err);
+/* Records the state of the isolation's neighbors. Call watch_end_neighbors() afterward. */
+void watch_begin_neighbors(const struct setup *setup);
+/* Warns about the neighbors that have changed since watch_begin_neighbors(), if it was called. */
+void watch_end_neighbors(const struct setup *setup);
+
+/* input.c */
+
+/*
+ * Creates a buffer in '*input', so that every run of the tested command can read the same standard
+ * input. Does nothing unless standard input is a pipe, a socket, or a regular file. Fails with
+ * ERR_RUN.
+ */
+MUST_CHECK int input_open(struct input **input, struct error *err);
+/*
+ * Returns true if the tested command has read from standard input in any run. 'input' may be NULL.
+ */
+bool input_was_read(const struct input *input);
+/* Frees the buffered input. 'input' may be NULL. */
+void input_close(struct input *input);
+
+/* A pipe that feeds the buffered standard input to one run of the command. */
+struct feed {
+	struct input *input;
+	/* The ends of the pipe. 'writer' is -1 once all input has been written. */
+	int reader, writer;
+	off_t given;
+};
+/*
+ * Creates the input pipe for a run. On failure, returns false and sets errno. Call feed_close()
+ * afterward, even if this function fails.
+ */
+MUST_CHECK bool feed_open(struct feed *feed, struct input *input);
+/* Writes the next chunk of input to the pipe without blocking. Fails with ERR_RUN. */
+MUST_CHECK int feed_step(struct feed *feed, struct error *err);
+void feed_close(struct feed *feed);
+
+#endif
