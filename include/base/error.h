@@ -38,15 +38,7 @@ enum error_class {
 
 enum error_code {
 	ERR_OK = 0,
-#ifdef HAVE_TABLE_EXTRACTS
 #include "generated/error-codes.inc"
-#else
-#define ERROR(number, name, class, text, hint) ERR_##name = (number),
-#define GUESS ERROR
-#include "base/errors.def"
-#undef GUESS
-#undef ERROR
-#endif
 };
 
 /* Distinguishes failures that share an error code, for callers that handle them differently. */

@@ -17,17 +17,7 @@
 struct bytes;
 
 enum guess_id {
-#ifdef HAVE_TABLE_EXTRACTS
 #include "generated/guess-ids.inc"
-#else
-#define AREA(name, page, title)
-#define RECORDED(name, area, ...) GUESS_##name,
-#define STANDING RECORDED
-#include "base/guesses.def"
-#undef STANDING
-#undef RECORDED
-#undef AREA
-#endif
 	GUESS_COUNT
 };
 

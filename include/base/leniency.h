@@ -18,15 +18,7 @@
 struct error;
 
 enum leniency_id {
-#ifdef HAVE_TABLE_EXTRACTS
 #include "generated/leniency-ids.inc"
-#else
-#define KNOWN(name, what, aws) LENIENCY_##name,
-#define DOUBTFUL KNOWN
-#include "base/leniencies.def"
-#undef DOUBTFUL
-#undef KNOWN
-#endif
 	LENIENCY_COUNT
 };
 

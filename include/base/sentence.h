@@ -23,13 +23,7 @@
 enum placeholder {
 	PLACEHOLDER_NONE,  /* literal text, whose position isn't recorded */
 	PLACEHOLDER_VALUE, /* a value substituted for "{}" or "%s" */
-#ifdef HAVE_TABLE_EXTRACTS
 #include "generated/placeholders.inc"
-#else
-#define PLACEHOLDER(name, word, text) PLACEHOLDER_##name,
-#include "base/placeholders.def"
-#undef PLACEHOLDER
-#endif
 };
 
 #define SENTENCE_ELLIPSIS "..." /* replaces the middle of a shortened value */

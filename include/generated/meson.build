@@ -3,11 +3,7 @@
 #
 # This works because configure_file() runs again when its input changes, but leaves an unchanged output alone. The
 # patterns expect each row's macro and name at the start of a line.
-#
-# Without HAVE_TABLE_EXTRACTS, the headers in include/base expand the tables themselves. You can therefore compile a
-# library's source files against another system's headers without configuring a build.
 
-add_project_arguments('-DHAVE_TABLE_EXTRACTS', language: 'c')
 sed = find_program('sed')
 foreach output, row : {
   'error-codes.inc': ['base/errors.def', '(ERROR|GUESS)[(]([0-9]+), ([A-Z0-9_]+),', 'ERR_\\3 = \\2,'],
