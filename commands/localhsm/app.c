@@ -8,6 +8,7 @@
 #include "commands/common/naming.h"
 #include "commands/common/roles.h"
 #include "commands/localhsm/commands.h"
+#include "commands/localhsm/output.h"
 #include "commands/localhsm/removal.h"
 #include "commands/localhsm/environment.h"
 #include "lab/inventory-reader.h"
@@ -196,8 +197,10 @@ int app_prepare(struct command_context *context, const struct command *command,
     const struct args *args, struct error *err)
 {
 	struct app *app = context->app;
-	int rc;
+	int rc = output_check_files(command, args, err);
 
+	if (rc != 0)
+		return rc;
 	/*
 	 * run, drill and parity use other estates, and the programs that they start write their own
 	 * entries. doctor reports what cannot be found or opened, and writes nothing. verify reads

@@ -14,11 +14,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum option { OPT_OUTPUT };
+enum option { OPT_OUTPUT, OPT_SAVE };
 
 static const struct option_choice formats[] = {FORMATS_BASIC, FORMAT_JUNIT};
 
-static const struct option_spec options[] = {[OPT_OUTPUT] = OUTPUT_OPTION(formats)};
+static const struct option_spec options[] = {
+    [OPT_OUTPUT] = OUTPUT_OPTION(formats), [OPT_SAVE] = SAVE_OPTION(".xml (JUnit)")};
 
 static const struct example examples[] = {
     {"Check this host's setup", "doctor"},
@@ -169,15 +170,17 @@ static int run(struct command_context *context, const struct args *args, struct 
 		return rc;
 	}
 	summarize(counts, verdict, sizeof(verdict));
-	output = output_begin(args, reply);
-	if (output.format == OUTPUT_JSON)
-		show_json(&diagnosis, is_healthy, verdict, reply);
-	else if (output.format == OUTPUT_JUNIT)
-		doctor_write_junit(&output.text, &diagnosis, verdict);
-	else
-		show_text(&app->host, &diagnosis, verdict, &output);
-	output_end(&output, reply);
 	context_set_status(context, is_healthy ? 0 : 1);
+	output = output_begin(args, reply);
+	do {
+		if (output.format == OUTPUT_JSON)
+			show_json(&diagnosis, is_healthy, verdict, reply);
+		else if (output.format == OUTPUT_JUNIT)
+			doctor_write_junit(&output.text, &diagnosis, verdict);
+		else
+			show_text(&app->host, &diagnosis, verdict, &output);
+	} while (output_next(&output, context));
+	output_end(&output, reply);
 	diagnosis_done(&diagnosis);
 	return 0;
 }

@@ -52,6 +52,7 @@ enum option {
 	OPT_TIMEOUT,
 	OPT_MAX_COPY,
 	OPT_OUTPUT,
+	OPT_SAVE,
 };
 
 /* These choices must be in the same order as enum drill_verdict, starting at DRILL_RECOVERED. */
@@ -140,6 +141,7 @@ static const struct option_spec options[] = {
 		"the directory is copied for every trial. A higher value also lets the drill copy "
 		"more of the other directories"},
     [OPT_OUTPUT] = OUTPUT_OPTION(formats),
+    [OPT_SAVE] = SAVE_OPTION(".html, .md, or .xml (JUnit)"),
 };
 
 static const struct example examples[] = {
@@ -375,17 +377,20 @@ static int show(struct command_context *context, const struct args *args, const 
 	quote_command(args, &before, &after);
 	view.before_only = bytes_text(&before);
 	view.after_only = bytes_text(&after);
-	if (bytes_failed(&before) || bytes_failed(&after))
+	if (bytes_failed(&before) || bytes_failed(&after)) {
 		rc = error_raise(err, ERR_MEMORY);
-	else if (output.format == OUTPUT_JSON)
-		drill_write_json(reply_members(reply), &view);
-	else if (output.format == OUTPUT_JUNIT)
-		drill_write_junit(&view, &output.text);
-	else
-		drill_write_page(&view, output.medium, &output.text);
+	} else {
+		context_set_status(context, drill_passes(&view) ? 0 : 1);
+		do {
+			if (output.format == OUTPUT_JSON)
+				drill_write_json(reply_members(reply), &view);
+			else if (output.format == OUTPUT_JUNIT)
+				drill_write_junit(&view, &output.text);
+			else
+				drill_write_page(&view, output.medium, &output.text);
+		} while (output_next(&output, context));
+	}
 	output_end(&output, reply);
-	if (rc == 0 && !drill_passes(&view))
-		context_set_status(context, 1);
 	bytes_done(&before);
 	bytes_done(&after);
 	return rc;

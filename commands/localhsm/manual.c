@@ -56,6 +56,8 @@ const struct manual_section manual_sections[MANUAL_SECTIONS] = {
     {"OUTPUT",
 	"In localhsm's own commands, --output table is a synonym for --output text. Unless the "
 	"output format is JSON, errors are printed as text on standard error.\n\n"
+	"To get several formats from one run, add --save FILE for each HTML, Markdown, CSV, or "
+	"JUnit file. The exit status is 1 if a file can't be written.\n\n"
 	"The check, doctor, verify, drill, parity, compare, and plan commands report whether their "
 	"checks passed. In JSON output, the data.passed field contains the result, and "
 	"data.summary describes it in one sentence. If one of these commands can't finish its "

@@ -1,6 +1,7 @@
 /* Selects the output format, based on --output and on whether standard output is a terminal. */
 #include "commands/localhsm/output.h"
 
+#include "base/files.h"
 #include "base/text.h"
 #include "cli/args.h"
 #include "cli/reply.h"
@@ -9,9 +10,17 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <unistd.h>
 
 const char *const output_text_aliases[] = {"table", NULL};
+
+static const char *const names[] = {[OUTPUT_TEXT] = "text",
+    [OUTPUT_MARKDOWN] = "markdown",
+    [OUTPUT_JSON] = "json",
+    [OUTPUT_HTML] = "html",
+    [OUTPUT_CSV] = "csv",
+    [OUTPUT_JUNIT] = "junit"};
 
 bool output_is_terminal(void)
 {
@@ -20,12 +29,6 @@ bool output_is_terminal(void)
 
 enum output_format output_format(const struct args *args)
 {
-	static const char *const names[] = {[OUTPUT_TEXT] = "text",
-	    [OUTPUT_MARKDOWN] = "markdown",
-	    [OUTPUT_JSON] = "json",
-	    [OUTPUT_HTML] = "html",
-	    [OUTPUT_CSV] = "csv",
-	    [OUTPUT_JUNIT] = "junit"};
 	const unsigned option = args_option(args, "output");
 	const char *name =
 	    args_has(args, option) ? args_text(args, option) : args_default(args, option);
@@ -41,20 +44,101 @@ bool output_is_text(const struct args *args)
 	return output_format(args) != OUTPUT_JSON;
 }
 
-struct output output_begin(const struct args *args, struct reply *reply)
+/* Returns the format of a file that --save names, or OUTPUT_TEXT if its extension is unknown. */
+static enum output_format format_of_file(const char *path)
 {
-	struct output output = {.format = output_format(args), .text = BYTES_INIT};
+	static const char *const extensions[] = {[OUTPUT_MARKDOWN] = ".md",
+	    [OUTPUT_HTML] = ".html",
+	    [OUTPUT_CSV] = ".csv",
+	    [OUTPUT_JUNIT] = ".xml"};
+	const char *extension = strrchr(path, '.');
+
+	for (size_t i = 0; extension && i < ARRAY_LENGTH(extensions); i++) {
+		if (extensions[i] && strcasecmp(extension, extensions[i]) == 0)
+			return (enum output_format)i;
+	}
+	return OUTPUT_TEXT;
+}
+
+static bool can_save(const struct option_spec *output_option, enum output_format format)
+{
+	for (size_t i = 0; format != OUTPUT_TEXT && i < output_option->n_choices; i++) {
+		if (strcmp(output_option->choices[i].value, names[format]) == 0)
+			return true;
+	}
+	return false;
+}
+
+int output_check_files(const struct command *command, const struct args *args, struct error *err)
+{
+	size_t count;
+	const char *const *files = args_list(args, args_option(args, "save"), &count);
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		struct file_draft *draft = NULL;
+
+		if (!can_save(
+			&command->options[args_option(args, "output")], format_of_file(files[i])))
+			return error_raisef(err, ERR_USAGE,
+			    "The file '%s' doesn't have an extension that --save accepts. For the "
+			    "list, run 'localhsm %s --help'. To save text or JSON, use --output "
+			    "and redirect standard output",
+			    files[i], command->path);
+		rc = file_draft_make(files[i], "", 0, 0666, NULL, &draft, err);
+		file_draft_drop(draft);
+	}
+	return rc;
+}
+
+/* Prepares for the next file of --save, or for standard output if no file is left. */
+static void select_destination(struct output *output)
+{
 	const size_t columns = terminal_columns(STDOUT_FILENO);
 
-	if (output.format == OUTPUT_JSON)
-		reply_object(reply, NULL);
-	else if (output.format == OUTPUT_MARKDOWN)
-		output.medium.form = PAGE_MARKDOWN;
-	else if (output.format == OUTPUT_HTML)
-		output.medium.form = PAGE_HTML;
-	else if (output.format == OUTPUT_TEXT && output_is_terminal())
-		output.medium.columns = columns > 0 ? columns : SCREEN_COLUMNS;
+	output->format =
+	    output->n_files > 0 ? format_of_file(output->files[0]) : output_format(output->args);
+	output->is_terminal = output->n_files == 0 && output_is_terminal();
+	output->medium.form = PAGE_TEXT;
+	if (output->format == OUTPUT_JSON)
+		reply_object(output->reply, NULL);
+	else if (output->format == OUTPUT_MARKDOWN)
+		output->medium.form = PAGE_MARKDOWN;
+	else if (output->format == OUTPUT_HTML)
+		output->medium.form = PAGE_HTML;
+	else if (output->format == OUTPUT_TEXT && output->is_terminal)
+		output->medium.columns = columns > 0 ? columns : SCREEN_COLUMNS;
+}
+
+struct output output_begin(const struct args *args, struct reply *reply)
+{
+	struct output output = {.text = BYTES_INIT, .args = args, .reply = reply};
+
+	output.files = args_list(args, args_option(args, "save"), &output.n_files);
+	select_destination(&output);
 	return output;
+}
+
+bool output_next(struct output *output, struct command_context *context)
+{
+	struct bytes *text = &output->text;
+	struct error err = ERROR_INIT;
+
+	if (output->n_files == 0)
+		return false;
+	if (text->len > 0 && text->data[text->len - 1] != '\n')
+		bytes_append_char(text, '\n');
+	if (bytes_failed(text)
+		? error_raise(&err, ERR_MEMORY) != 0
+		: file_write(output->files[0], text->data, text->len, 0666, NULL, &err) != 0) {
+		context_warn_after(context, err.text);
+		context_set_status(context, 1);
+	}
+	bytes_done(text);
+	output->files++;
+	output->n_files--;
+	select_destination(output);
+	return true;
 }
 
 void output_name_clusters(struct output *output, struct estate *estate)

@@ -1,4 +1,4 @@
-/* Implements the --output option of localhsm's own commands. */
+/* Implements the --output and --save options of localhsm's own commands. */
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_OUTPUT_H
 #define LOCALHSM_COMMANDS_LOCALHSM_OUTPUT_H
 
@@ -50,6 +50,13 @@ extern const char *const output_text_aliases[];
 #define OUTPUT_OPTION(formats)                                                                     \
 	OUTPUT_OPTION_OF(formats, "text if the output goes to a terminal, otherwise json")
 #define OUTPUT_OPTION_JSON(formats) OUTPUT_OPTION_OF(formats, "json")
+/* 'extensions' lists the file name extensions of the command's formats, for the help. */
+#define SAVE_OPTION(extensions)                                                                    \
+	{                                                                                          \
+		.name = "save", .type = OPTION_PATH, .metavar = "FILE", .flags = OPTION_REPEATS,   \
+		.help = "Also write the report to this file, whose extension selects the "         \
+			"format: " extensions ". You can repeat this option"                       \
+	}
 
 /*
  * Returns true unless the output format is JSON. Commands with an --output option use this function
@@ -63,6 +70,11 @@ struct output {
 	struct page_medium medium; /* The markup format and line width for rendering a document. */
 	struct bytes text;
 	struct cluster_names names; /* The storage for 'medium.names'. */
+	bool is_terminal;           /* True if 'text' will be written to a terminal. */
+	const struct args *args;
+	struct reply *reply;
+	const char *const *files; /* The remaining files of --save. 'text' is for the first one. */
+	size_t n_files;
 };
 
 /*
@@ -70,6 +82,9 @@ struct output {
  * text on a terminal, and to JSON otherwise.
  */
 enum output_format output_format(const struct args *args);
+/* Fails if a file that --save names has an unknown extension, or can't be created. */
+MUST_CHECK int output_check_files(
+    const struct command *command, const struct args *args, struct error *err);
 /*
  * Call output_begin() before writing a command's output, and output_end() afterward. Write JSON to
  * reply_members(), and all other formats to output.text. Text for a terminal may contain formatting
@@ -78,6 +93,16 @@ enum output_format output_format(const struct args *args);
 struct output output_begin(const struct args *args, struct reply *reply);
 /* Makes the output show each cluster's name next to its ID. 'estate' may be NULL. */
 void output_name_clusters(struct output *output, struct estate *estate);
+/*
+ * A command with --save writes its output once for each file, and finally for standard output:
+ *
+ *	do
+ *		write_in_format(&output);
+ *	while (output_next(&output, context));
+ *
+ * If a file can't be written, this function prints a warning and sets the exit status to 1.
+ */
+bool output_next(struct output *output, struct command_context *context);
 void output_end(struct output *output, struct reply *reply);
 
 #endif

@@ -34,7 +34,7 @@
 /* The build embeds the contents of scripts/probe and parity.sh in these strings. */
 extern const char probe_sh[], parity_sh[];
 
-enum option { OPT_FILE, OPT_OUTPUT };
+enum option { OPT_FILE, OPT_OUTPUT, OPT_SAVE };
 
 static const struct option_choice formats[] = {FORMATS_PAGE};
 
@@ -44,6 +44,7 @@ static const struct option_spec options[] = {
 	.flags = OPTION_POSITIONAL | OPTION_REQUIRED,
 	.help = "The file that localhsm's probe script created when you ran it on a real cluster"},
     [OPT_OUTPUT] = OUTPUT_OPTION(formats),
+    [OPT_SAVE] = SAVE_OPTION(".html or .md"),
 };
 
 static const struct example examples[] = {
@@ -230,14 +231,17 @@ static int replay_and_compare(struct command_context *context, const struct reco
 	return interrupt_signal() != 0 ? error_raise(err, ERR_INTERRUPTED) : rc;
 }
 
-static void show(const struct json *report, const struct args *args, struct reply *reply)
+static void show(struct command_context *context, const struct json *report,
+    const struct args *args, struct reply *reply)
 {
 	struct output output = output_begin(args, reply);
 
-	if (output.format == OUTPUT_JSON)
-		parity_write_json(reply_members(reply), report);
-	else
-		parity_write_page(&output.text, report, output.medium);
+	do {
+		if (output.format == OUTPUT_JSON)
+			parity_write_json(reply_members(reply), report);
+		else
+			parity_write_page(&output.text, report, output.medium);
+	} while (output_next(&output, context));
 	output_end(&output, reply);
 }
 
@@ -253,8 +257,8 @@ static int run(struct command_context *context, const struct args *args, struct 
 	if (rc == 0)
 		rc = replay_and_compare(context, &recorded, &report, err);
 	if (rc == 0) {
-		show(report, args, reply);
 		context_set_status(context, json_bool(json_member(report, "passed")) ? 0 : 1);
+		show(context, report, args, reply);
 	}
 	json_free(report);
 	recording_done(&recorded);

@@ -41,6 +41,7 @@ enum option {
 	OPT_LEAVE_KEY,
 	OPT_LEAVE_USER,
 	OPT_OUTPUT,
+	OPT_SAVE,
 	OPT_CHECK,
 	OPT_RUNBOOK,
 };
@@ -127,6 +128,7 @@ static const struct option_spec options[] = {
 		"exclude an admin that you plan to create yourself. An in-place migration or a new "
 		"clone still includes every user"},
     [OPT_OUTPUT] = OUTPUT_OPTION(formats),
+    [OPT_SAVE] = SAVE_OPTION(".html, .md, or .csv"),
     [OPT_CHECK] = {.name = "check",
 	.type = OPTION_FLAG,
 	.help = "Exit with status 1 if any key can't be migrated. This check ignores the keys that "
@@ -218,21 +220,24 @@ static struct plan_request request_of(const struct args *args)
 	};
 }
 
-static void show(
-    const struct plan *plan, const struct app *app, const struct args *args, struct reply *reply)
+static void show(struct command_context *context, const struct plan *plan, const struct args *args,
+    struct reply *reply)
 {
+	const struct app *app = context->app;
 	struct output output = output_begin(args, reply);
 
 	if (inventory_option_path(args, OPT_INVENTORY))
 		output.medium.names = &app->inventory_names;
 	else
 		output_name_clusters(&output, app->host.estate);
-	if (output.format == OUTPUT_JSON)
-		plan_write_json(reply_long_members(reply), plan);
-	else if (output.format == OUTPUT_CSV)
-		plan_write_csv(&output.text, plan, output_is_terminal());
-	else
-		plan_write_page(&output.text, plan, output.medium);
+	do {
+		if (output.format == OUTPUT_JSON)
+			plan_write_json(reply_long_members(reply), plan);
+		else if (output.format == OUTPUT_CSV)
+			plan_write_csv(&output.text, plan, output.is_terminal);
+		else
+			plan_write_page(&output.text, plan, output.medium);
+	} while (output_next(&output, context));
 	output_end(&output, reply);
 }
 
@@ -365,7 +370,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	if (rc == 0 && args_has(args, OPT_RUNBOOK))
 		rc = write_runbook(context, args_text(args, OPT_RUNBOOK), &plan, err);
 	if (rc == 0)
-		show(&plan, app, args, reply);
+		show(context, &plan, args, reply);
 	if (rc == 0)
 		conclude(context, args, &plan);
 	plan_done(&plan);

@@ -26,7 +26,7 @@
 /* How many inconsistent users and keys the JSON lists without --all. Each key has to be opened. */
 #define JSON_ITEMS_MAX 100
 
-enum option { OPT_CLUSTER_ID, OPT_REGION, OPT_ALL, OPT_OUTPUT };
+enum option { OPT_CLUSTER_ID, OPT_REGION, OPT_ALL, OPT_OUTPUT, OPT_SAVE };
 
 static const struct option_choice formats[] = {FORMATS_BASIC, FORMAT_HTML};
 
@@ -47,6 +47,7 @@ static const struct option_spec options[] = {
 	.type = OPTION_FLAG,
 	.help = "Also show backups and subnets, and all entries in long lists"},
     [OPT_OUTPUT] = OUTPUT_OPTION(formats),
+    [OPT_SAVE] = SAVE_OPTION(".html"),
 };
 
 static const struct example examples[] = {
@@ -94,42 +95,33 @@ static int read_status(struct estate *estate, const struct config *config, const
 }
 
 static int show(struct command_context *context, struct estate *estate,
-    const struct status_view *view, const struct args *args, struct reply *reply, struct error *err)
+    const struct status_view *view, const struct args *args, struct output *output, struct error *err)
 {
-	struct output output;
 	struct share_view share;
 	int rc = share_describe(view->location, &share, err);
 
 	if (rc != 0)
 		return rc;
-	output = output_begin(args, reply);
-	if (output.format == OUTPUT_JSON) {
-		status_write_json(reply_members(reply), view);
-		sharing_reply_fill(reply, &share);
+	if (output->format == OUTPUT_JSON) {
+		status_write_json(reply_members(output->reply), view);
+		sharing_reply_fill(output->reply, &share);
 	} else {
-		output_name_clusters(&output, estate);
-		status_screen(&output, view, &share, args_has(args, OPT_ALL));
+		output_name_clusters(output, estate);
+		status_screen(output, view, &share, args_has(args, OPT_ALL));
 	}
-	leftover_report(
-	    context, context->app, estate, output.medium.columns > 0 ? &output : NULL);
-	output_end(&output, reply);
+	leftover_report(context, context->app, estate, output->medium.columns > 0 ? output : NULL);
 	return 0;
 }
 
-static int draw(
-    const struct host *host, const char *cluster_id, const struct args *args, struct reply *reply, struct error *err)
+static int draw(const struct host *host, const char *cluster_id, const struct args *args,
+    struct bytes *text, struct error *err)
 {
 	const struct status_page_options page = {.location = host->home.estate,
 	    .config = host->config,
 	    .cluster_id = cluster_id,
 	    .shows_all = args_has(args, OPT_ALL)};
-	struct bytes text = BYTES_INIT;
-	int rc = status_page_write(&text, host->estate, &page, err);
 
-	if (rc == 0)
-		reply_document(reply, &text);
-	bytes_done(&text);
-	return rc;
+	return status_page_write(text, host->estate, &page, err);
 }
 
 static int run(struct command_context *context, const struct args *args, struct reply *reply,
@@ -140,6 +132,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	struct estate *estate = NULL;
 	const char *cluster_id = args_text(args, OPT_CLUSTER_ID);
 	struct cluster_choice choice;
+	struct output output;
 	int rc = estate_resolve_name(app->host.estate, &choice, &cluster_id, err);
 
 	if (rc == 0)
@@ -151,12 +144,20 @@ static int run(struct command_context *context, const struct args *args, struct 
 		return error_raise(err, ERR_MEMORY);
 	if (rc != 0)
 		app->host.config = NULL;
-	if (output_format(args) == OUTPUT_HTML)
-		return draw(&app->host, cluster_id, args, reply, err);
+	output = output_begin(args, reply);
+	/* The files of --save come first, and can only be HTML. */
+	while (output.format == OUTPUT_HTML) {
+		rc = draw(&app->host, cluster_id, args, &output.text, err);
+		if (rc != 0 || !output_next(&output, context)) {
+			output_end(&output, reply);
+			return rc;
+		}
+	}
 	view.region = estate_chosen_region(estate);
 	rc = read_status(estate, app->host.config, cluster_id, args, &view, err);
 	if (rc == 0)
-		rc = show(context, estate, &view, args, reply, err);
+		rc = show(context, estate, &view, args, &output, err);
+	output_end(&output, reply);
 	if (rc == 0 && status_sum_up(&view.status, view.region).clusters == 0)
 		context_hint_after(context, "Run 'localhsm up' to create a cluster, or use "
 					    "--region to show the clusters in another Region");

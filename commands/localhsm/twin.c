@@ -25,7 +25,7 @@
 
 #define WARNED_GAPS_MAX 5
 
-enum option { OPT_DIRECTORY, OPT_PASSWORD, OPT_CREDENTIALS, OPT_OUTPUT };
+enum option { OPT_DIRECTORY, OPT_PASSWORD, OPT_CREDENTIALS, OPT_OUTPUT, OPT_SAVE };
 
 static const struct option_choice formats[] = {FORMATS_PAGE};
 
@@ -53,6 +53,7 @@ static const struct option_spec options[] = {
 		"Password file that has one line for each user, such as 'crypto-user alice:secret'",
 	},
     [OPT_OUTPUT] = OUTPUT_OPTION_JSON(formats),
+    [OPT_SAVE] = SAVE_OPTION(".html or .md"),
 };
 
 static const struct example examples[] = {
@@ -181,17 +182,19 @@ static void show_json(
 	reply_string(reply, "config", config);
 }
 
-static void show(const struct host *host, const struct args *args, struct reply *reply,
-    const struct saved_inventory *twin, const char *keys)
+static void show(struct command_context *context, const struct host *host, const struct args *args,
+    struct reply *reply, const struct saved_inventory *twin, const char *keys)
 {
 	const char *config = config_path(host->config);
 	struct output output = output_begin(args, reply);
 
 	output_name_clusters(&output, host->estate);
-	if (output.format == OUTPUT_JSON)
-		show_json(reply, twin, keys, config);
-	else
-		twin_write_page(&output.text, twin, keys, config, output.medium);
+	do {
+		if (output.format == OUTPUT_JSON)
+			show_json(reply, twin, keys, config);
+		else
+			twin_write_page(&output.text, twin, keys, config, output.medium);
+	} while (output_next(&output, context));
 	output_end(&output, reply);
 }
 
@@ -261,7 +264,7 @@ static int create_twins(struct command_context *context, const struct args *args
 		warn_about_gaps(context, twin, output_is_text(args));
 		twin_client_repair(context, twin);
 		start_journal(context, app->host.estate);
-		show(&app->host, args, reply, twin, has_user_keys(twin) ? keys : NULL);
+		show(context, &app->host, args, reply, twin, has_user_keys(twin) ? keys : NULL);
 		advise_several(context, app->host.estate, app->host.config, before);
 		conclude(context, twin);
 	}

@@ -20,7 +20,8 @@ enum option {
 	OPT_RESULTS,
 	OPT_DESTINATION_CLUSTER_ID,
 	OPT_ALLOW_NEW_KEYS,
-	OPT_OUTPUT
+	OPT_OUTPUT,
+	OPT_SAVE
 };
 
 static const struct option_choice formats[] = {FORMATS_PAGE, FORMAT_JUNIT};
@@ -49,6 +50,7 @@ static const struct option_spec options[] = {
 	.type = OPTION_FLAG,
 	.help = "Don't fail if keys or users were added to the source after the plan was created"},
     [OPT_OUTPUT] = OUTPUT_OPTION(formats),
+    [OPT_SAVE] = SAVE_OPTION(".html, .md, or .xml (JUnit)"),
 };
 
 static const struct example examples[] = {
@@ -80,12 +82,14 @@ static int run(struct command_context *context, const struct args *args, struct 
 		return rc;
 	output = output_begin(args, reply);
 	output.medium.names = app_name_inventory(context->app, verify_inventory(verification));
-	if (output.format == OUTPUT_JSON)
-		verify_write_json(reply_members(reply), verification);
-	else if (output.format == OUTPUT_JUNIT)
-		verify_write_junit(&output.text, verification);
-	else
-		verify_write_page(&output.text, verification, output.medium);
+	do {
+		if (output.format == OUTPUT_JSON)
+			verify_write_json(reply_members(reply), verification);
+		else if (output.format == OUTPUT_JUNIT)
+			verify_write_junit(&output.text, verification);
+		else
+			verify_write_page(&output.text, verification, output.medium);
+	} while (output_next(&output, context));
 	output_end(&output, reply);
 	if (!verify_is_complete(verification)) {
 		context_warn_after(context, verify_summary(verification));
