@@ -18,7 +18,15 @@
 
 #include <string.h>
 
-enum option { OPT_INVENTORY, OPT_LISTS, OPT_CLUSTER_ID, OPT_FAIL_ON, OPT_IGNORE, OPT_OUTPUT };
+enum option {
+	OPT_INVENTORY,
+	OPT_LISTS,
+	OPT_CLUSTER_ID,
+	OPT_FAIL_ON,
+	OPT_IGNORE,
+	OPT_OUTPUT,
+	OPT_SAVE
+};
 
 static const struct option_choice thresholds[] = {
     [SEVERITY_ADVICE] = {"advice", "Exit with status 1 if there is any finding"},
@@ -54,6 +62,7 @@ static const struct option_spec options[] = {
 	.help = "A file that lists findings to ignore. Each line has the format RULE[:SEVERITY] "
 		"RESOURCE REASON"},
     [OPT_OUTPUT] = OUTPUT_OPTION(formats),
+    [OPT_SAVE] = SAVE_OPTION(".html, .md, .csv, or .xml (JUnit)"),
 };
 
 static const struct example examples[] = {
@@ -113,18 +122,20 @@ static int run(struct command_context *context, const struct args *args, struct 
 	if (rc == 0) {
 		struct output output = output_begin(args, reply);
 
+		context_set_status(context, result.has_passed ? 0 : 1);
 		if (app->host.estate)
 			output_name_clusters(&output, app->host.estate);
-		if (output.format == OUTPUT_JSON)
-			check_write_json(reply_long_members(reply), &result);
-		else if (output.format == OUTPUT_CSV)
-			check_write_csv(&output.text, &result, output_is_terminal());
-		else if (output.format == OUTPUT_JUNIT)
-			check_write_junit(&output.text, &result);
-		else
-			check_write_page(&output.text, &result, output.medium);
+		do {
+			if (output.format == OUTPUT_JSON)
+				check_write_json(reply_long_members(reply), &result);
+			else if (output.format == OUTPUT_CSV)
+				check_write_csv(&output.text, &result, output.is_terminal);
+			else if (output.format == OUTPUT_JUNIT)
+				check_write_junit(&output.text, &result);
+			else
+				check_write_page(&output.text, &result, output.medium);
+		} while (output_next(&output, context));
 		output_end(&output, reply);
-		context_set_status(context, result.has_passed ? 0 : 1);
 	}
 	check_report_done(&result.report);
 	return rc;

@@ -23,7 +23,8 @@ enum option {
 	OPT_SOURCE_SNAPSHOT,
 	OPT_DELETE,
 	OPT_CHECK,
-	OPT_OUTPUT
+	OPT_OUTPUT,
+	OPT_SAVE
 };
 
 static const struct option_choice formats[] = {FORMATS_PAGE};
@@ -67,6 +68,7 @@ static const struct option_spec options[] = {
 	.type = OPTION_FLAG,
 	.help = "Exit with status 1 if the clusters differ or can't be fully compared"},
     [OPT_OUTPUT] = OUTPUT_OPTION_JSON(formats),
+    [OPT_SAVE] = SAVE_OPTION(".html or .md"),
 };
 
 static const struct example examples[] = {
@@ -139,16 +141,18 @@ static int compare_snapshot(struct host *host, const char *path, struct compare_
 	return rc;
 }
 
-static void show(struct estate *estate, const struct args *args, const struct compare_request *request,
-    const struct comparison *comparison, struct reply *reply)
+static void show(struct command_context *context, struct estate *estate, const struct args *args,
+    const struct compare_request *request, const struct comparison *comparison, struct reply *reply)
 {
 	struct output output = output_begin(args, reply);
 
 	output_name_clusters(&output, estate);
-	if (output.format == OUTPUT_JSON)
-		compare_write_json(reply_members(reply), comparison, request);
-	else
-		compare_write_page(&output.text, comparison, request, output.medium);
+	do {
+		if (output.format == OUTPUT_JSON)
+			compare_write_json(reply_members(reply), comparison, request);
+		else
+			compare_write_page(&output.text, comparison, request, output.medium);
+	} while (output_next(&output, context));
 	output_end(&output, reply);
 }
 
@@ -205,7 +209,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 		 : compare(&app->host, &request, choices, &comparison, err);
 	if (rc != 0)
 		return rc;
-	show(app->host.estate, args, &request, &comparison, reply);
+	show(context, app->host.estate, args, &request, &comparison, reply);
 	conclude(context, args, &request, &comparison);
 	comparison_done(&comparison);
 	return rc;

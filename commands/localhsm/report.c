@@ -23,12 +23,13 @@
 #define CALLS_PER_SECOND_DEFAULT 1
 #define CALLS_PER_SECOND_MAX 10000
 
-enum option { OPT_OUTPUT, OPT_ALL, OPT_PRICE, OPT_CALLS_PER_SECOND };
+enum option { OPT_OUTPUT, OPT_SAVE, OPT_ALL, OPT_PRICE, OPT_CALLS_PER_SECOND };
 
 static const struct option_choice formats[] = {FORMATS_PAGE};
 
 static const struct option_spec options[] = {
     [OPT_OUTPUT] = OUTPUT_OPTION(formats),
+    [OPT_SAVE] = SAVE_OPTION(".html or .md"),
     [OPT_ALL] =
 	{
 	    .name = "all",
@@ -90,16 +91,18 @@ static int check(const struct args *args, struct error *err)
 			 "--price must be a number such as 1.45, without a currency symbol");
 }
 
-static void show(const struct rehearsal *rehearsal, struct estate *estate, const struct args *args,
-    struct reply *reply)
+static void show(struct command_context *context, const struct rehearsal *rehearsal,
+    struct estate *estate, const struct args *args, struct reply *reply)
 {
 	struct output output = output_begin(args, reply);
 
 	output_name_clusters(&output, estate);
-	if (output.format == OUTPUT_JSON)
-		rehearsal_write_json(reply_members(reply), rehearsal);
-	else
-		rehearsal_write_page(&output.text, rehearsal, output.medium);
+	do {
+		if (output.format == OUTPUT_JSON)
+			rehearsal_write_json(reply_members(reply), rehearsal);
+		else
+			rehearsal_write_page(&output.text, rehearsal, output.medium);
+	} while (output_next(&output, context));
 	output_end(&output, reply);
 }
 
@@ -118,7 +121,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	chosen.has_price = price && read_price(price, &chosen.price);
 	rc = rehearsal_read(app->host.estate, &chosen, &rehearsal, err);
 	if (rc == 0)
-		show(&rehearsal, app->host.estate, args, reply);
+		show(context, &rehearsal, app->host.estate, args, reply);
 	rehearsal_done(&rehearsal);
 	return rc;
 }

@@ -2,6 +2,7 @@
 """Tests that each tool reports the same result in its exit status, its JSON output, and its JUnit XML output."""
 
 import json
+import os
 import re
 from xml.etree import ElementTree
 
@@ -15,6 +16,11 @@ VERIFY = ("--plan", "runbook/plan.json", "--lists", "runbook/lists-real")
 TAGS = {"testsuites", "testsuite", "testcase", "failure", "skipped", "system-out"}
 
 
+def undated(text):
+    """Removes the numbers from a report, because its times differ from one run to the next."""
+    return re.sub(r"\d+", "", text)
+
+
 class VerdictTest(LabTest):
     def verdict(self, estate, *words, **more):
         result = estate.run("localhsm", *words, **more)
@@ -25,16 +31,15 @@ class VerdictTest(LabTest):
 
     def junit(self, estate, tool, *words, **more):
         """Runs a tool with JUnit and JSON output. Returns {test name: (result tag, text)} and the JSON data."""
-        data = self.verdict(estate, tool, *words, **more)
-        result = estate.run("localhsm", tool, "--output", "junit", *words, **more)
-        root = ElementTree.fromstring(result.stdout.encode(errors="surrogateescape"))
+        data = self.verdict(estate, tool, "--save", "junit.xml", *words, **more)
+        root = ElementTree.parse(estate.path("junit.xml")).getroot()
         self.assertLessEqual({element.tag for element in root.iter()}, TAGS)
         for group in root, *root:
             self.assertEqual(int(group.get("tests")), len(group.findall(".//testcase")))
             self.assertEqual(int(group.get("failures")), len(group.findall(".//failure")))
         for suite in root:
             self.assertEqual(int(suite.get("skipped")), len(suite.findall(".//skipped")))
-        self.assertEqual((result.status, root.get("failures") != "0"), (not data["passed"], not data["passed"]))
+        self.assertEqual(root.get("failures") == "0", data["passed"])
         tests = {test.get("name"): (test[0].tag if len(test) else "", "".join(test.itertext()))
                  for test in root.iter("testcase")}
         self.assertEqual(len(tests), int(root.get("tests")), "two tests have one name")
@@ -97,6 +102,34 @@ class VerdictTest(LabTest):
         self.assertIn("localhsm drill --timeout 2m --only " + min(silent), tests[min(silent)][1])
         data = self.verdict(estate, "drill", "--fail-on", "never", "--only", min(silent), *script)
         self.assertEqual((data["passed"], data["counts"]["silent"]), (True, 1))
+
+    def test_saved_files_have_the_formats_that_output_prints(self):
+        estate = self.lab.estate("saved")
+        estate.lab_command("set", "journal", "on")
+        formats = {"html": "html", "md": "markdown", "csv": "csv", "xml": "junit"}
+        for words, extensions in ((("report",), "html md"), (("check",), "html md csv xml"), (("doctor",), "xml"),
+                                  (("plan", "--to", "kms"), "html md csv"), (("status",), "html"),
+                                  (("compare", "--source-snapshot", "lab.snapshot"), "html md")):
+            with self.subTest(command=words[0]):
+                saves = [word for extension in extensions.split() for word in ("--save", f"a.{extension}")]
+                both = estate.run("localhsm", *words, "--output", "text", *saves)
+                alone = estate.run("localhsm", *words, "--output", "text")
+                self.assertEqual((both.status, undated(both.stdout)), (alone.status, undated(alone.stdout)))
+                for extension in extensions.split():
+                    printed = estate.run("localhsm", *words, "--output", formats[extension]).stdout
+                    self.assertEqual(undated(estate.read(f"a.{extension}").decode()).splitlines(),
+                                     undated(printed).splitlines())
+
+    def test_a_file_that_cannot_be_saved(self):
+        estate = self.lab.estate("hsm2m")
+        for name, status in ("a.json", 2), ("a.csv", 2), ("missing/a.xml", 1):
+            result = estate.run("localhsm", "drill", "--output", "text", "--save", name, "--", "false")
+            self.assertEqual((result.status, result.stdout), (status, ""))
+            self.assertIn(name, result.stderr)
+        os.symlink("/dev/full", estate.path("full.xml"))
+        result = estate.run("localhsm", "check", "--fail-on", "never", "--save", "full.xml")
+        self.assertEqual((result.status, result.data["passed"]), (1, True))
+        self.assertIn("full.xml", result.stderr)
 
     def test_compare_and_plan(self):
         estate = self.lab.estate("saved")
