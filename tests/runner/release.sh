@@ -1,8 +1,8 @@
 # shellcheck shell=sh disable=SC2154,SC2034
-# Defines the parts of `scripts/test release` that CI doesn't run, and remembers which of them have passed.
+# Defines the parts of `scripts/test release` that CI doesn't run, and records the commit on which each passed.
 #
-# scripts/test sources this file and shares its variables and functions with it. When a part passes, its results are
-# saved in $builds/release. They stay valid until a file in the source tree changes.
+# scripts/test sources this file and shares its variables and functions with it. When a part passes, its commit and
+# its results are saved in $builds/release.
 
 release_parts='sanitize-all tsan-all analyze seeds own-crypto coverage fuzz portability'
 release_records=$builds/release
@@ -75,8 +75,9 @@ report_coverage() (
 # The time limit is in wall-clock time, so each fuzzer needs a processor of its own.
 run_fuzz() (
 	build_sanitize || return
-	processes=$jobs
-	check sanitize --suite fuzz --test-args "-runs=-1 -max_total_time=$fuzz_seconds -seed=$(choose_seed)"
+	processes=$jobs seed=$(choose_seed)
+	title "To repeat this part, set LOCALHSM_TEST_SEED=$seed"
+	check sanitize --suite fuzz --test-args "-runs=-1 -max_total_time=$fuzz_seconds -seed=$seed"
 )
 
 # run_step SCRIPT: runs a script in tests/portability, and records it as one test. Its output is also saved in a log.
@@ -112,42 +113,87 @@ is_release_part() {
 	esac
 }
 
-# Prints a checksum of the names and contents of all source files.
-source_checksum() (
-	cd "$root" || return
-	find . \( -samefile "$builds" -o -path ./build -o -name .git \) -prune -o -type f -exec sha256sum {} + |
-		sort | sha256sum | cut -d ' ' -f 1
-)
-
-# record_of PART: prints the path of the file that stores the part's results for the current sources.
-record_of() {
-	mkdir -p "$release_records"
-	echo "$release_records/$1.$(source_checksum)"
+# has_code_of COMMIT: succeeds if the tracked files are those of COMMIT, apart from the documentation, which CI tests.
+has_code_of() {
+	[ -n "$1" ] && git -C "$root" diff --quiet "$1" -- . ':!*.md' ':!docs' ':!man/*.[1-8]' 2>/dev/null
 }
 
-# run_recorded PART: runs a part of the release test, and saves its results if it passes.
+# commit_of PART: prints the commit on which the part last passed, or nothing.
+commit_of() {
+	cat "$release_records/$1.commit" 2>/dev/null || true
+}
+
+# is_complete PART TOTALS: succeeds unless the part skipped a step. The parts that repeat whole suites always skip some
+# tests, such as those that can't run under a sanitizer, so the table shows how many.
+is_complete() {
+	case $1:$2 in
+	*:'0 passed'*) return 1 ;;
+	sanitize-all:* | tsan-all:* | own-crypto:* | coverage:* | *' 0 skipped') ;;
+	*) return 1 ;;
+	esac
+}
+
+# totals_of FILE: prints the totals of the results in FILE, and fails if a test failed.
+totals_of() {
+	summary=$(python3 "$root/tests/runner/summary.py" <"$1") && printf '%s\n' "$summary" | tail -n 1
+}
+
+# run_recorded PART: runs a part of the release test, and records the commit if the part passes. A failure deletes the
+# previous record.
 run_recorded() {
-	# Compute the checksum first, so that the results don't count for a file that is edited during the run.
-	part_record=$(record_of "$1")
-	rm -f "$release_records/$1".*
+	part_record=$release_records/$1
+	commit=$(git -C "$root" rev-parse --short HEAD 2>/dev/null) && has_code_of "$commit" || commit=
 	first_line=$(($(wc -l <"$results") + 1))
 	run_part "$1"
-	tail -n "+$first_line" "$results" >"$part_record.new"
-	if python3 "$root/tests/runner/summary.py" <"$part_record.new" >/dev/null; then
-		mv "$part_record.new" "$part_record"
+	tail -n "+$first_line" "$results" >"$scratch/$1.recorded"
+	if ! totals=$(totals_of "$scratch/$1.recorded"); then
+		rm -f "$part_record.commit"
+	elif ! is_complete "$1" "$totals"; then
+		title "The part $1 doesn't count as passed, because it skipped steps"
+	elif ! has_code_of "$commit"; then
+		title "The part $1 passed, but isn't recorded, because the code that it tested isn't that of a Git commit"
 	else
-		rm "$part_record.new"
+		mkdir -p "$release_records"
+		mv "$scratch/$1.recorded" "$part_record.results"
+		echo "$commit" >"$part_record.commit"
 	fi
 }
 
-run_release() {
+print_release_row() {
+	printf '%-13s %-11s %-11s %s\n' "$@"
+}
+
+print_release_table() {
+	print_release_row Part 'Passed on' 'Code since' Tests
 	for release_part in $release_parts; do
-		part_record=$(record_of "$release_part")
-		if [ -f "$part_record" ]; then
-			title "Skipping $release_part, which has already passed with these sources"
-			cat "$part_record" >>"$results"
-		else
-			run_recorded "$release_part"
+		commit=$(commit_of "$release_part")
+		if [ -z "$commit" ]; then
+			printf '%-13s not passed\n' "$release_part"
+			continue
 		fi
+		has_code_of "$commit" && state=unchanged || state=changed
+		totals=$(totals_of "$release_records/$release_part.results")
+		print_release_row "$release_part" "$commit" "$state" "$totals"
+	done
+}
+
+# Runs the parts that have never passed, and then those that passed on other code. With this order, a series of
+# interrupted runs reaches every part even if the code changes between them.
+run_release() {
+	title 'Results of earlier runs'
+	print_release_table
+	new_parts='' outdated_parts=''
+	for release_part in $release_parts; do
+		commit=$(commit_of "$release_part")
+		if [ -z "$commit" ]; then
+			new_parts="$new_parts $release_part"
+		elif has_code_of "$commit"; then
+			cat "$release_records/$release_part.results" >>"$results"
+		else
+			outdated_parts="$outdated_parts $release_part"
+		fi
+	done
+	for release_part in $new_parts $outdated_parts; do
+		run_recorded "$release_part"
 	done
 }

@@ -260,53 +260,78 @@ class TranscriptDirectoriesTest(unittest.TestCase):
 
 
 class ReleaseTest(unittest.TestCase):
-    """Tests how `scripts/test release` resumes, using mock parts that only report a result."""
+    """Tests what `scripts/test release` records and repeats, using mock parts that each report two results."""
 
     SCRIPT = """
         set -eu
         root=$PWD builds=$PWD/build scratch=$PWD/build results=$PWD/build/results
         title() { :; }
         run_part() {
-            echo "$1"
-            [ "$1" = "$FAILING" ] && result=FAIL || result=OK
-            printf '{"name": "%s", "result": "%s"}\\n' "$1" "$result" >>"$results"
+            echo "running $1"
+            case $1 in "$FAILING") result=FAIL ;; "$SKIPPING") result=SKIP ;; *) result=OK ;; esac
+            printf '{"name": "%s", "result": "%s"}\\n' first OK "$1" "$result" >>"$results"
         }
         . "$0"
+        release_parts='sanitize-all seeds portability'
         : >"$results"
         run_release
+        print_release_table >build/table
     """
-    PARTS = ["sanitize-all", "tsan-all", "analyze", "seeds", "own-crypto", "coverage", "fuzz", "portability"]
+    PARTS = ["sanitize-all", "seeds", "portability"]
 
     def setUp(self):
         self.root = pathlib.Path(tempfile.mkdtemp())
         self.addCleanup(shutil.rmtree, self.root)
         (self.root / "build").mkdir()
         (self.root / "tests").symlink_to(HERE.parent.resolve())
-        self.source = self.root / "source.c"
-        self.source.touch()
+        self.git("init", "--quiet")
+        self.first = self.commit("source.c")
 
-    def parts_run(self, failing=""):
-        return subprocess.check_output(["sh", "-c", self.SCRIPT, HERE.resolve() / "release.sh"], cwd=self.root,
-                                       env=os.environ | {"FAILING": failing}, text=True).split()
+    def git(self, *arguments):
+        return subprocess.check_output(["git", "-c", "user.name=test", "-c", "user.email=test@example.com", *arguments],
+                                       cwd=self.root, env={"PATH": os.environ["PATH"]}, text=True).strip()
 
-    def test_only_the_failed_part_is_repeated(self):
+    def commit(self, name):
+        (self.root / name).touch()
+        self.git("add", name)
+        self.git("commit", "--quiet", "--message", name)
+        return self.git("rev-parse", "--short", "HEAD")
+
+    def parts_run(self, failing="", skipping=""):
+        output = subprocess.check_output(["sh", "-c", self.SCRIPT, HERE.resolve() / "release.sh"], cwd=self.root,
+                                         env=os.environ | {"FAILING": failing, "SKIPPING": skipping}, text=True)
+        return [line.split()[1] for line in output.splitlines() if line.startswith("running ")]
+
+    def table(self):
+        return [" ".join(line.split()) for line in (self.root / "build/table").read_text().splitlines()[1:]]
+
+    def test_only_the_failed_part_is_repeated_after_an_edit_to_the_manual(self):
         self.assertEqual(self.PARTS, self.parts_run(failing="seeds"))
+        second = self.commit("README.md")
         self.assertEqual(["seeds"], self.parts_run())
+        self.assertEqual([f"{part} {commit} unchanged 2 passed, 0 failed, 0 skipped"
+                          for part, commit in zip(self.PARTS, (self.first, second, self.first))], self.table())
         results = map(json.loads, (self.root / "build/results").read_text().splitlines())
-        self.assertEqual([{"name": part, "result": "OK"} for part in self.PARTS], list(results))
-        self.assertEqual([], self.parts_run())
+        self.assertEqual({"first", *self.PARTS}, {result["name"] for result in results})
 
-    def test_a_changed_source_repeats_all_parts(self):
-        self.parts_run()
-        self.source.write_text("int changed;")
-        self.assertEqual(self.PARTS, self.parts_run())
+    def test_changed_code_repeats_the_passed_parts_last(self):
+        self.parts_run(failing="seeds")
+        self.commit("new.c")
+        self.assertEqual(["seeds", "sanitize-all", "portability"],
+                         self.parts_run(failing="sanitize-all", skipping="portability"))
+        self.assertEqual(["sanitize-all not passed", f"portability {self.first} changed 2 passed, 0 failed, 0 skipped"],
+                         self.table()[::2])
 
-    def test_a_renamed_or_deleted_source_repeats_all_parts(self):
+    def test_a_skipped_step_is_not_a_pass(self):
+        self.parts_run(failing="sanitize-all", skipping="portability")
+        self.assertEqual("portability not passed", self.table()[2])
+        self.assertEqual(["sanitize-all", "portability"], self.parts_run(skipping="sanitize-all"))
+        self.assertEqual(f"sanitize-all {self.first} unchanged 1 passed, 0 failed, 1 skipped", self.table()[0])
+
+    def test_uncommitted_code_is_not_recorded(self):
+        (self.root / "source.c").write_text("int changed;")
         self.parts_run()
-        renamed = self.source.rename(self.root / "renamed.c")
-        self.assertEqual(self.PARTS, self.parts_run())
-        renamed.unlink()
-        self.assertEqual(self.PARTS, self.parts_run())
+        self.assertEqual([f"{part} not passed" for part in self.PARTS], self.table())
 
 
 class PortabilityTest(unittest.TestCase):
