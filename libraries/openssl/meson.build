@@ -9,6 +9,10 @@ openssl_kinds = {
 if cc.has_header_symbol('openssl/engine.h', 'IMPLEMENT_DYNAMIC_BIND_FN', dependencies: openssl) and cc.has_function(
     'ENGINE_set_RSA', dependencies: openssl)
   openssl_kinds += {'engine': ['engines-3', files('engine.c', 'engine-ec.c', 'engine-rsa.c')]}
+else
+  # scripts/package repeats this warning, which must fit on one line.
+  warning('The build omits the OpenSSL engine, because this OpenSSL has no ENGINE API. The OpenSSL provider is still ' +
+    'built. On Fedora, install openssl-devel-engine and configure a new build. OpenSSL 4 does not support engines.')
 endif
 
 openssl_modules = {}

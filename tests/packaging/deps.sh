@@ -43,7 +43,7 @@ says 1 'too old: meson libssl-dev libsqlite3-dev' 'libssl-dev is 1.1.1n, and has
 # If scripts/deps can't install the packages, it prints the way forward.
 says 1 'Install the equivalent packages' 'docker build --target release'
 tool dnf 'exit 1'
-says 1 'sudo dnf install meson openssl-devel sqlite-devel' "Amazon Linux 2023 and RHEL 9 can't build localhsm"
+says 1 'sudo dnf install meson openssl-devel openssl-devel-engine sqlite-devel' "Amazon Linux 2023 and RHEL 9 can't build localhsm"
 groups=(build static)
 says 1 'sqlite-devel clang-tools-extra cppcheck' "The dnf names of these packages aren't known: esbuild"
 groups=(build package)
