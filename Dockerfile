@@ -4,7 +4,8 @@
 #   docker build -t localhsm .
 #   docker run -it -v lab:/data localhsm
 #
-# The target 'release' exports the tarball and the other release files to a directory. See docs/setup.md.
+# The target 'release' exports the tarball and the other release files to a directory. Its --output option needs
+# Docker's buildx plugin. See docs/setup.md.
 #
 #   docker build --target release --output build/dist .
 
@@ -14,7 +15,8 @@ WORKDIR /usr/src/localhsm
 # Install the dependencies first, so that a change to the source code doesn't install them again.
 COPY meson.build ./
 COPY scripts/deps scripts/
-RUN sh scripts/deps build package tarball
+# The release includes the source of the bundled libraries, and Debian's archive has only their current versions.
+RUN apt-get update && apt-get upgrade -y && sh scripts/deps build package tarball
 COPY . .
 RUN sh scripts/release /release
 

@@ -96,6 +96,7 @@ make_tarball() {
 	mkdir "$prefix/lib/private" "$licenses"
 	add_jar_licenses
 	add_private_libraries
+	printf '\n%s\n' "A release has the source packages of the LGPL libraries in $2-lgpl-sources.tar." >>"$licenses/NOTICE"
 	check_contents
 	cp "$tree/packaging/link-opt" "$prefix/"
 	cp "$tree/packaging/links.sh" "$tree/packaging/cloudhsm-cli.cfg" "$prefix/share/localhsm/"

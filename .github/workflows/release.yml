@@ -22,23 +22,23 @@ jobs:
         with:
           persist-credentials: false
 
+      # The release includes the source of the bundled libraries, and Debian's archive has only their current versions.
+      - name: Update the image's libraries
+        run: apt-get -qq update && DEBIAN_FRONTEND=noninteractive apt-get -qq upgrade --yes
+
       - name: Build the release files
         run: sh scripts/release --tag "$GITHUB_REF_NAME" build/release
 
       - name: Test the tarball and the package
         run: |
-          smoke_test() {
-            "$1" run --strict --crypto-user 'alice:Passw0rd!' -- \
-              cloudhsm-cli key generate-symmetric aes --label test --key-length-bytes 32
-          }
           mkdir build/unpacked
           tar -C build/unpacked --strip-components 1 -xf build/release/localhsm-*.tar.gz
-          smoke_test build/unpacked/bin/localhsm
+          sh packaging/smoke-test.sh build/unpacked/bin/localhsm
           build/unpacked/bin/localhsm run --mode NON_FIPS --crypto-user 'alice:Passw0rd!' -- \
             cloudhsm-cli key generate-asymmetric-pair ml-dsa --mldsa-algorithm ML-DSA-65 --public-label a --private-label b
           apt-get -qq update
           DEBIAN_FRONTEND=noninteractive apt-get -qq install --yes ./build/release/localhsm_*.deb
-          smoke_test localhsm
+          sh packaging/smoke-test.sh
 
       - uses: actions/upload-artifact@v7
         with:

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the shell steps of the GitHub Action and the release workflow, and scripts/release.
+"""Runs the shell steps of the GitHub Action and the release workflow, and checks the CI workflow.
 
 The tests work on a copy of the scripts. They replace scripts/package, apt-get, sudo, and gh with fakes that record
 their arguments, so nothing is compiled, installed, or published.
@@ -11,6 +11,7 @@ import platform
 import re
 import shutil
 import subprocess
+import tarfile
 import tempfile
 import unittest
 
@@ -19,16 +20,23 @@ import yaml
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 ACTION = yaml.safe_load((ROOT / "action.yml").read_text(encoding="utf-8"))["runs"]["steps"]
 JOBS = yaml.safe_load((ROOT / ".github/workflows/release.yml").read_text(encoding="utf-8"))["jobs"]
-COPIED = ("meson.build", "debian/changelog", "scripts/release", "packaging/github-action.sh")
+CI_JOBS = yaml.safe_load((ROOT / ".github/workflows/ci.yml").read_text(encoding="utf-8"))["jobs"]
+COPIED = ("meson.build", "debian/changelog", "scripts/release", "packaging/fetch-sources.sh",
+          "packaging/github-action.sh", "packaging/private-apt.sh", "packaging/smoke-test.sh")
 VERSION = re.search(r"(?m)^  version: '(.*)',$", (ROOT / "meson.build").read_text(encoding="utf-8"))[1]
 NAME = f"localhsm-{VERSION}-linux-{platform.machine()}"
 JAR = f"localhsm-jce-{VERSION}-linux-{platform.machine()}.jar"
+SOURCES = f"{NAME}-lgpl-sources.tar"
 DEB = f"localhsm_{VERSION}_test.deb"
 
 RECORD = 'echo "${0##*/} $*" >>"$CALLS"\n'
 FAKE_PACKAGE = RECORD + f"""
 if [ "${{1-}}" = --tarball ]; then
-    mkdir -p {NAME}/java {NAME}/bin
+    mkdir -p {NAME}/java {NAME}/bin {NAME}/licenses
+    echo 'License: LGPL-3+' >{NAME}/licenses/libgmp10.txt
+    printf '%s\\n' 'Files: *' 'License: MIT' '' 'Files: test.c' 'License: LGPL-3+' >{NAME}/licenses/libcjson1.txt
+    printf '%s: licence in %s, built from the source package %s\\n' >{NAME}/licenses/NOTICE \\
+        libgmp.so.10 libgmp10.txt 'gmp 2:6.2.1+dfsg1-1.1' libcjson.so.1 libcjson1.txt 'cjson 1.7.15-1'
     echo provider >{NAME}/java/cloudhsm-jce-5.jar
     cp "$(command -v localhsm)" {NAME}/bin
     tar -czf {NAME}.tar.gz {NAME} && rm -r {NAME}
@@ -36,6 +44,14 @@ else
     [ -z "${{BREAK_BUILD-}}" ] || exit 1
     echo package >{DEB}
 fi
+"""
+# Imitates a Debian 12 mirror. A source package is one file, which contains the requested name and version.
+FAKE_MIRROR = """
+for last; do :; done
+case " $* " in
+*' indextargets '*) echo 'http://mirror.invalid/debian/ bookworm' ;;
+*' source '*) [ -z "${SUPERSEDED-}" ] && echo "$last" >"${last%=*}.dsc" ;;
+esac
 """
 
 
@@ -143,6 +159,7 @@ class ReleaseTest(ScriptTest):
     def setUp(self):
         super().setUp()
         self.release = self.source / "build/release"
+        self.write_script("bin/apt-get", FAKE_MIRROR)
 
     def build(self, **arguments):
         return self.run_step(JOBS["build"]["steps"], "Build the release files", **arguments)
@@ -151,20 +168,24 @@ class ReleaseTest(ScriptTest):
         return self.run_step(JOBS["publish"]["steps"], "Create a draft release", cwd=self.release, **arguments)
 
     def test_builds_tests_and_publishes_the_files(self):
-        files = {DEB, JAR, f"{NAME}.tar.gz", f"{NAME}.sha256"}
+        files = {DEB, JAR, SOURCES, f"{NAME}.tar.gz", f"{NAME}.sha256"}
         self.build()
         self.assertEqual(self.calls(), ["package --tarball", "package"])
         self.assertEqual(set(os.listdir(self.release)), files)
         self.assertEqual((self.release / JAR).read_text(encoding="utf-8"), "provider\n")
+        with tarfile.open(self.release / SOURCES) as sources:
+            self.assertEqual([sources.extractfile(member).read() for member in sources if member.isfile()],
+                             [b"gmp=2:6.2.1+dfsg1-1.1\n"])
 
+        self.write_script("bin/apt-get", RECORD)
         self.run_step(JOBS["build"]["steps"], "Test the tarball and the package")
         self.assertEqual([call.split()[0] for call in self.calls()],
                          ["localhsm", "localhsm", "apt-get", "apt-get", "localhsm"])
 
-        self.assertEqual(self.publish().count(": OK\n"), 3)
+        self.assertEqual(self.publish().count(": OK\n"), 4)
         call, = self.calls()
         self.assertTrue(call.startswith(f"gh release create v{VERSION} --repo example/localhsm "), call)
-        self.assertEqual(set(call.split()[-4:]), files)
+        self.assertEqual(set(call.split()[-5:]), files)
 
     def test_damaged_file_is_not_published(self):
         self.build()
@@ -184,6 +205,17 @@ class ReleaseTest(ScriptTest):
         self.assertEqual(os.listdir(self.release) + os.listdir(self.temp), [])
         self.build()
         self.assertIn("is not empty", self.build(status=1))
+
+    def test_no_release_without_the_source_of_the_bundled_version(self):
+        self.assertIn("source package gmp=2:6.2.1+dfsg1-1.1", self.build(status=1, SUPERSEDED="1"))
+        self.assertEqual(os.listdir(self.release) + os.listdir(self.temp), [])
+
+
+class WorkflowTest(unittest.TestCase):
+    def test_the_jobs_run_every_part_of_the_local_script(self):
+        lines = re.findall(r"(?m)^sh scripts/test(.*)$", (ROOT / ".ci/run").read_text(encoding="utf-8"))
+        self.assertCountEqual(" ".join(CI_JOBS["parts"]["strategy"]["matrix"]["parts"]).split(),
+                              " ".join(line or "gcc" for line in lines).split())
 
 
 if __name__ == "__main__":

@@ -1,0 +1,99 @@
+# Tests every push and pull request, and tries new seeds once a week. To repeat a job locally, run its last command.
+name: ci
+
+on:
+  push:
+    branches: ['**']
+  pull_request:
+  schedule:
+    - cron: '17 3 * * 1'
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  ubuntu:
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      # If CI is set, an unavailable package fails the run. Ubuntu 24.04 has no awscli package, so skip its tests instead.
+      - run: env -u CI sh scripts/test
+
+  debian:
+    strategy:
+      fail-fast: false
+      matrix:
+        image: ['debian:12', 'debian:13']
+    runs-on: ubuntu-24.04
+    container:
+      image: ${{ matrix.image }}
+      # The tests create mount and network namespaces, and start daemons that an init process must reap.
+      options: --privileged --init
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - run: sh scripts/test
+
+  parts:
+    strategy:
+      fail-fast: false
+      matrix:
+        # 'static' checks that 'gcc' and 'thorough' raised every error, so these three parts share a job.
+        parts: [gcc thorough static, postgres, browser, sanitize, tsan]
+    runs-on: ubuntu-24.04
+    container:
+      # The formatting check needs Debian 12's version of clang-format.
+      image: debian:12
+      options: --privileged --init
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - run: .ci/run ${{ matrix.parts }}
+
+  action:
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      # Locally, 'sh scripts/package --install' does the same, without the cache.
+      - uses: ./
+      - run: sh packaging/smoke-test.sh
+
+  # Each of these parts prints the seed with which you can repeat it.
+  new-seeds:
+    if: github.event_name == 'schedule'
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [seeds, fuzz]
+    runs-on: ubuntu-24.04
+    container:
+      image: debian:12
+      options: --privileged --init
+    timeout-minutes: 360
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - run: .ci/run ${{ matrix.part }}
