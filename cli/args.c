@@ -5,7 +5,13 @@
 #include "cli/parse.h"
 
 #include <limits.h>
+#include <stdlib.h>
 #include <string.h>
+
+#define OUTPUT_VARIABLE "LOCALHSM_OUTPUT"
+
+static const char *default_output;
+static bool is_output_invalid;
 
 static const struct value *given_value(const struct args *args, size_t index)
 {
@@ -33,8 +39,35 @@ const char *args_text(const struct args *args, unsigned option)
 	return value ? value->text : NULL;
 }
 
+void args_take_output_variable(void)
+{
+	const char *value = getenv(OUTPUT_VARIABLE);
+
+	if (!value || *value == '\0')
+		return;
+	if (strcmp(value, "text") == 0 || strcmp(value, "table") == 0)
+		default_output = "text";
+	else if (strcmp(value, "json") == 0)
+		default_output = "json";
+	is_output_invalid = !default_output;
+	(void)unsetenv(OUTPUT_VARIABLE);
+}
+
+int args_check_output_variable(const struct args *args, struct error *err)
+{
+	const unsigned option = args_option(args, "output");
+
+	if (!is_output_invalid || option == UINT_MAX || args_has(args, option) ||
+	    args->command->style == ANSWER_AWS)
+		return 0;
+	return error_raise(err, ERR_USAGE,
+	    "the environment variable " OUTPUT_VARIABLE " must be 'text' or 'json'");
+}
+
 const char *args_default(const struct args *args, unsigned option)
 {
+	if (default_output && option == args_option(args, "output"))
+		return default_output;
 	return table_option(args->command, option)->default_text;
 }
 

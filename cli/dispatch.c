@@ -7,6 +7,7 @@
 #include "base/leniency.h"
 #include "base/reword.h"
 #include "cli/answer.h"
+#include "cli/args.h"
 #include "cli/confusable.h"
 #include "cli/fold.h"
 #include "cli/input.h"
@@ -210,6 +211,8 @@ static int carry_out(struct shell *shell, const struct answer_format *format,
 	const struct command *command = args->command;
 	int rc = format->check ? format->check(args, err) : 0;
 
+	if (rc == 0)
+		rc = args_check_output_variable(args, err);
 	if (rc == 0 && command->check)
 		rc = command->check(args, err);
 	if (rc == 0 && format->begin)

@@ -3,9 +3,11 @@
 
 #include "base/hints.h"
 #include "cli/answer.h"
+#include "cli/args.h"
 #include "cli/style/style.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 const struct answer_format *format_of_command(const struct command *command)
 {
@@ -15,6 +17,7 @@ const struct answer_format *format_of_command(const struct command *command)
 	    [ANSWER_TEXT] = &format_text,
 	    [ANSWER_SILENT] = &format_silent,
 	    [ANSWER_LINES] = &format_lines,
+	    [ANSWER_FIELDS] = &format_fields,
 	};
 
 	return formats[command->style];
@@ -27,10 +30,21 @@ const struct answer_format *format_of_path(const struct program *program, const 
 	return command ? format_of_command(command) : style_of_program(program)->format;
 }
 
+static bool asks_for_text(const struct args *args)
+{
+	const unsigned option = args_option(args, "output");
+	const char *name =
+	    args_has(args, option) ? args_text(args, option) : args_default(args, option);
+
+	return strcmp(name, "text") == 0;
+}
+
 const struct answer_format *format_of_args(const struct args *args)
 {
 	const struct command *command = args->command;
 
+	if (command->style == ANSWER_FIELDS && asks_for_text(args))
+		return &format_fields_as_text;
 	return command->is_text && command->is_text(args) ? &format_text : format_of_command(command);
 }
 

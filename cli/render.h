@@ -63,7 +63,7 @@ struct answer_format {
 };
 
 extern const struct answer_format format_envelope, format_text, format_silent, format_aws,
-    format_lines;
+    format_lines, format_fields, format_fields_as_text;
 
 /* Returns the output format that the command's 'style' field selects. */
 const struct answer_format *format_of_command(const struct command *command);

@@ -297,7 +297,7 @@ void man_answer(const struct command *command, struct bytes *out)
 		bytes_append_text(out,
 		    "The output is a JSON object with the following structure.\n"
 		    "If the command fails, error_code is 1 and data contains the error message.\n");
-		if (command->is_text)
+		if (command->is_text || command->style == ANSWER_FIELDS)
 			bytes_append_text(
 			    out, "If the output format isn't JSON, errors are printed on standard "
 				"error.\n");

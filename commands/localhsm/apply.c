@@ -329,7 +329,7 @@ const struct command command_apply = {
     .examples = examples,
     .n_examples = ARRAY_LENGTH(examples),
     .reply = &answer,
-    .style = ANSWER_CLOUDHSM,
+    .style = ANSWER_FIELDS,
     .progress = "Checking what already exists",
     /* Needs nothing beforehand: the file is looked at before anything is opened. */
     .flags = COMMAND_PRIVATE_INPUT,

@@ -181,7 +181,7 @@ const struct command command_approve = {
     .examples = examples,
     .n_examples = ARRAY_LENGTH(examples),
     .reply = &answer,
-    .style = ANSWER_CLOUDHSM,
+    .style = ANSWER_FIELDS,
     .needs = NEEDS_ESTATE,
     .run = run,
 };

@@ -114,6 +114,6 @@ const struct command command_destroy = {
     .examples = examples,
     .n_examples = ARRAY_LENGTH(examples),
     .reply = &removal_answer,
-    .style = ANSWER_CLOUDHSM,
+    .style = ANSWER_FIELDS,
     .run = run,
 };

@@ -409,7 +409,7 @@ const struct command command_join = {
     .examples = examples,
     .n_examples = ARRAY_LENGTH(examples),
     .reply = &answer,
-    .style = ANSWER_CLOUDHSM,
+    .style = ANSWER_FIELDS,
     .check = check,
     .run = run,
 };

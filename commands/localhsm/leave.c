@@ -73,6 +73,6 @@ const struct command command_leave = {
     .examples = examples,
     .n_examples = ARRAY_LENGTH(examples),
     .reply = &removal_answer,
-    .style = ANSWER_CLOUDHSM,
+    .style = ANSWER_FIELDS,
     .run = run,
 };

@@ -170,7 +170,7 @@ const struct command command_snapshot_save = {
     .examples = save_examples,
     .n_examples = ARRAY_LENGTH(save_examples),
     .reply = &save_answer,
-    .style = ANSWER_CLOUDHSM,
+    .style = ANSWER_FIELDS,
     .progress = "Saving the estate",
     .needs = NEEDS_ESTATE,
     .run = run_save,
@@ -205,7 +205,7 @@ const struct command command_snapshot_load = {
     .examples = load_examples,
     .n_examples = ARRAY_LENGTH(load_examples),
     .reply = &load_answer,
-    .style = ANSWER_CLOUDHSM,
+    .style = ANSWER_FIELDS,
     .progress = "Loading the estate",
     .run = run_load,
 };

@@ -422,7 +422,7 @@ const struct command command_up = {
     .examples = examples,
     .n_examples = ARRAY_LENGTH(examples),
     .reply = &answer,
-    .style = ANSWER_CLOUDHSM,
+    .style = ANSWER_FIELDS,
     .check = check,
     .progress = "Creating the cluster",
     /* Needs nothing beforehand: the configuration is kept from others, and the estate made, when

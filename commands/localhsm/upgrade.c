@@ -75,7 +75,7 @@ const struct command command_upgrade = {
     .examples = examples,
     .n_examples = ARRAY_LENGTH(examples),
     .reply = &answer,
-    .style = ANSWER_CLOUDHSM,
+    .style = ANSWER_FIELDS,
     .progress = "Upgrading the estate",
     .run = run,
 };

@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 struct args;
+struct error;
 struct secret;
 
 bool args_has(const struct args *args, unsigned option);
@@ -19,8 +20,19 @@ bool args_has(const struct args *args, unsigned option);
 bool args_follows_path(const struct args *args, unsigned option);
 /* NULL when not given. Borrowed, as all below. */
 const char *args_text(const struct args *args, unsigned option);
-/* What help shows as the default of an option that the command has, or NULL. */
+/*
+ * Returns the default of an option that the command has, as the help shows it, or NULL. For
+ * --output, the format that args_take_output_variable() found takes precedence.
+ */
 const char *args_default(const struct args *args, unsigned option);
+/*
+ * Reads the default of --output from LOCALHSM_OUTPUT. Also removes the variable from the
+ * environment, because the scripts that this process starts expect the usual formats. Call this
+ * before program_main(). Commands that imitate the AWS CLI ignore the variable.
+ */
+void args_take_output_variable(void);
+/* Returns ERR_USAGE if the command would use LOCALHSM_OUTPUT, and its value is invalid. */
+MUST_CHECK int args_check_output_variable(const struct args *args, struct error *err);
 /* otherwise when not given. */
 uint64_t args_number(const struct args *args, unsigned option, uint64_t otherwise);
 /* The index into choices, or -1 when not given. */

@@ -184,6 +184,11 @@ enum answer_style {
 	ANSWER_TEXT,
 	ANSWER_SILENT, /* Prints nothing on success. */
 	ANSWER_LINES,  /* Prints the lines of text that were passed to reply_print(). */
+	/*
+	 * Like ANSWER_CLOUDHSM, but the framework adds --output, whose 'text' format prints the
+	 * same fields with rows_print().
+	 */
+	ANSWER_FIELDS,
 };
 
 #define CONTEXT_HINT_MAX 200

@@ -27,6 +27,7 @@ OWN_VALUES = {
     "output": "the formats", "fail-on": "the verdicts", "hsm-type": "only up makes a Luna",
     "number": "the bounds of each quota", "name": "a cluster's, or a shared estate's",
 }
+AS_TEXT = {"LOCALHSM_OUTPUT": "text"}
 # Matches a suggested command. These lines are never wrapped, so that users can copy them.
 TO_COPY = re.compile(r" +(Command +)?(localhsm|cloudhsm-cli) ")
 
@@ -182,6 +183,30 @@ class OwnCommandsTest(LabTest):
         estate = self.lab.estate("saved")
         for words in ["api-log"], ["compare", "--source-snapshot", "lab.snapshot"], ["twin", "absent"]:
             self.assertEqual(self.screen(estate, 80, *words)[0], "{", words)
+
+    def test_the_output_variable_selects_text_for_results_and_errors(self):
+        estate = self.lab.estate("none")
+        for command in (command for command in COMMANDS.values() if command.members):
+            with self.subTest(command=command.path):
+                result = estate.run("localhsm", *line(command), env=AS_TEXT)
+                self.assertNotIn("error_code", result.stdout)
+                self.assertTrue(result.stdout if result.status == 0 else result.stdout + result.stderr)
+
+    def test_the_output_option_overrides_the_variable(self):
+        estate = self.lab.estate("hsm2m")
+        for words in ["status"], ["api-log"], ["fault", "list"], ["snapshot", "save", "file", "--replace"]:
+            text = estate.lab_command(*words, env=AS_TEXT).stdout
+            self.assertNotIn("error_code", text)
+            self.assertEqual(estate.lab_command(*words, "--output", "json", env=AS_TEXT).answer["error_code"], 0)
+        self.assertEqual(estate.lab_command("set", "strict", "--output", "text").stdout, "strict: off\n")
+        self.assertUsage(estate.run("localhsm", "fault", "list", env={"LOCALHSM_OUTPUT": "yaml"}), "LOCALHSM_OUTPUT")
+
+    def test_the_output_variable_does_not_affect_imitations_or_child_processes(self):
+        estate = self.lab.estate("hsm2m")
+        for variables in AS_TEXT, {"LOCALHSM_OUTPUT": "yaml"}:
+            self.assertIn("users", estate.cli("user", "list", env=variables).data)
+            self.assertIn("Clusters", estate.lab_command("cloudhsmv2", "describe-clusters", env=variables).answer)
+        self.assertEqual(estate.lab_command("run", "--", "localhsm", "fault", "list", env=AS_TEXT).data, {"faults": []})
 
 
 if __name__ == "__main__":

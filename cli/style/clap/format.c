@@ -6,6 +6,9 @@
 
 #include "base/visible.h"
 #include "base/bytes.h"
+#include "cli/answer.h"
+#include "cli/rows.h"
+#include "json/json.h"
 #include "json/writer.h"
 
 #include <stdio.h>
@@ -65,3 +68,38 @@ const struct answer_format format_envelope = {
     .has_envelope = true, .render = render_body, .error = append_envelope};
 
 const struct answer_format format_text = {.render = render_body, .error = append_start_error};
+
+static const char *const text_aliases[] = {"table", NULL};
+static const struct option_choice field_formats[] = {
+    {"text", "Plain text for reading in a terminal", text_aliases}, {"json", "JSON for scripts"}};
+static const struct option_spec field_options[] = {{.name = "output",
+    CHOICES(field_formats),
+    .default_text = "json",
+    .help = "The output format. You can change the default with LOCALHSM_OUTPUT"}};
+
+const struct answer_format format_fields = {.options = field_options,
+    .n_options = ARRAY_LENGTH(field_options),
+    .has_envelope = true,
+    .render = render_body,
+    .error = append_envelope};
+
+static int begin_tree(const struct args *args UNUSED, struct reply *reply, struct error *err UNUSED)
+{
+	answer_make_tree(reply);
+	return 0;
+}
+
+static int render_rows(
+    const struct args *args UNUSED, struct reply *reply, struct bytes *out, struct error *err)
+{
+	struct json *tree = answer_take_tree(reply, err);
+
+	if (!tree)
+		return (int)err->code;
+	rows_print(tree, out);
+	json_free(tree);
+	return 0;
+}
+
+const struct answer_format format_fields_as_text = {
+    .begin = begin_tree, .render = render_rows, .error = append_start_error};

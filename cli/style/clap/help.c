@@ -140,7 +140,8 @@ void help_usage_line(
 		bytes_append_format(&line, " %s", program->name);
 	if (parent) {
 		bytes_append_format(&line, " %s", parent->path);
-		append_command_usage(parent, NULL, &line);
+		if (parent->n_options > 0)
+			append_command_usage(parent, NULL, &line);
 		bytes_append_text(&line, path + strlen(parent->path));
 	} else if (*path != '\0') {
 		bytes_append_format(&line, " %s", path);

@@ -1,4 +1,4 @@
-/* Aligned rows. */
+/* Prints JSON as text: fields as lines, and arrays of objects as aligned tables. */
 #include "cli/rows.h"
 
 #include "base/array.h"
@@ -132,12 +132,12 @@ static void append_row(const struct json *row, const struct columns *columns, st
 	bytes_done(&cell);
 }
 
-static void append_rows(const char *name, const struct json *rows, struct bytes *out)
+static void append_rows(const struct json *rows, struct bytes *out)
 {
 	struct columns columns = {NULL};
 
 	if (json_count(rows) == 0) {
-		bytes_append_format(out, "no %s", name ? name : "rows");
+		bytes_append_text(out, "no rows");
 		return;
 	}
 	measure(rows, &columns);
@@ -151,33 +151,56 @@ static void append_rows(const char *name, const struct json *rows, struct bytes 
 	free(columns.widths);
 }
 
+static bool is_block(const struct json *member)
+{
+	return json_type_of(member) == JSON_OBJECT || (is_rows(member) && json_count(member) > 0);
+}
+
+/* Appends "name: value". The values of a list are aligned below each other. */
+static void append_field(const struct json *member, struct bytes *out)
+{
+	visible_append_line(out, json_name(member));
+	bytes_append_text(out, ": ");
+	if (is_plain(member)) {
+		append_cell(member, out);
+		return;
+	}
+	if (json_count(member) == 0)
+		bytes_append_text(out, "none");
+	for (const struct json *at = json_first(member); at; at = json_next(at)) {
+		if (at != json_first(member))
+			bytes_append_format(out, "\n%*s  ", (int)text_width(json_name(member)), "");
+		append_cell(at, out);
+	}
+}
+
 static void append_members(const struct json *data, struct bytes *out)
 {
-	bool first = true;
+	const size_t start = out->len;
 
 	for (const struct json *member = json_first(data); member; member = json_next(member)) {
-		if (is_rows(member))
+		if (is_block(member))
 			continue;
-		bytes_append_text(out, first ? "" : "\n");
-		visible_append_line(out, json_name(member));
-		bytes_append_text(out, ": ");
-		append_cell(member, out);
-		first = false;
+		bytes_append_text(out, out->len > start ? "\n" : "");
+		append_field(member, out);
 	}
 	for (const struct json *member = json_first(data); member; member = json_next(member)) {
-		if (!is_rows(member))
+		if (!is_block(member))
 			continue;
-		if (!first)
-			bytes_append_text(out, "\n\n");
-		append_rows(json_name(member), member, out);
-		first = false;
+		bytes_append_text(out, out->len > start ? "\n\n" : "");
+		if (is_rows(member)) {
+			append_rows(member, out);
+		} else {
+			bytes_append_format(out, "%s:\n", json_name(member));
+			append_members(member, out);
+		}
 	}
 }
 
 void rows_print(const struct json *data, struct bytes *out)
 {
 	if (is_rows(data))
-		append_rows(NULL, data, out);
+		append_rows(data, out);
 	else if (json_type_of(data) == JSON_OBJECT)
 		append_members(data, out);
 	else

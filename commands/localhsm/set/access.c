@@ -99,7 +99,7 @@ const struct command command_set_access = {
     .examples = examples,
     .n_examples = ARRAY_LENGTH(examples),
     .reply = &answer,
-    .style = ANSWER_CLOUDHSM,
+    .style = ANSWER_FIELDS,
     .check = check,
     .run = run,
 };

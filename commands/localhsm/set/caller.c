@@ -77,6 +77,6 @@ const struct command command_set_caller = {
     .examples = examples,
     .n_examples = ARRAY_LENGTH(examples),
     .reply = &answer,
-    .style = ANSWER_CLOUDHSM,
+    .style = ANSWER_FIELDS,
     .run = run,
 };

@@ -60,7 +60,7 @@ const struct command command_set_journal_on = {
     .examples = on_examples,
     .n_examples = ARRAY_LENGTH(on_examples),
     .reply = &answer,
-    .style = ANSWER_CLOUDHSM,
+    .style = ANSWER_FIELDS,
     .needs = NEEDS_ESTATE | MAY_CREATE_ESTATE,
     .run = run_on,
 };
@@ -74,7 +74,7 @@ const struct command command_set_journal_off = {
     .examples = off_examples,
     .n_examples = ARRAY_LENGTH(off_examples),
     .reply = &answer,
-    .style = ANSWER_CLOUDHSM,
+    .style = ANSWER_FIELDS,
     .needs = NEEDS_ESTATE | MAY_CREATE_ESTATE,
     .run = run_off,
 };

@@ -95,7 +95,7 @@ const struct command command_set_quota_clusters = {
     .examples = clusters_examples,
     .n_examples = ARRAY_LENGTH(clusters_examples),
     .reply = &answer,
-    .style = ANSWER_CLOUDHSM,
+    .style = ANSWER_FIELDS,
     .data = "quota-clusters",
     .run = run,
 };
@@ -109,7 +109,7 @@ const struct command command_set_quota_hsms = {
     .examples = hsms_examples,
     .n_examples = ARRAY_LENGTH(hsms_examples),
     .reply = &answer,
-    .style = ANSWER_CLOUDHSM,
+    .style = ANSWER_FIELDS,
     .data = "quota-hsms",
     .run = run,
 };
@@ -123,7 +123,7 @@ const struct command command_set_quota_hsms_per_cluster = {
     .examples = per_cluster_examples,
     .n_examples = ARRAY_LENGTH(per_cluster_examples),
     .reply = &answer,
-    .style = ANSWER_CLOUDHSM,
+    .style = ANSWER_FIELDS,
     .data = "quota-hsms-per-cluster",
     .run = run,
 };

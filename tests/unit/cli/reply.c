@@ -234,7 +234,9 @@ START_TEST(as_rows)
 	    "ID    N   TAGS  SUB  Z\n"
 	    "a     12  -     -    -\n"
 	    "gr\xc3\xbcn  -   x,y   2    -");
-	show_rows("{\"things\":[]}", "no things");
+	show_rows("{\"things\":[]}", "things: none");
+	show_rows("{\"kms\":{\"keys\":[{\"id\":\"a\"}]},\"paths\":[\"/x\",\"/y\\n\"]}",
+	    "paths: /x\n       /y\\n\n\nkms:\nID\na");
 	show_rows("\"done\"", "done");
 	show_rows("[{\"a\":true}]", "A\ntrue");
 }
