@@ -499,7 +499,7 @@ static void write_details(struct bytes *text)
 	    "--allow-no-recovery.",
 
 	    "The command has ignored an error if it exits with status 0, but completes fewer "
-	    "operations of the failed type than in the baseline. The drill applies this rule only "
+	    "cryptographic operations of any type than in the baseline. The rule applies only "
 	    "if both baseline runs complete the same number. The result is 'silent' with the "
 	    "reason 'ignored-error'. To turn the finding off, specify --allow-failed-requests. To "
 	    "test a service, use a command that starts the service, sends it at least ten "

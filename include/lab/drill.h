@@ -166,9 +166,10 @@ struct drill_lapse {
 	/* True if the process wouldn't have failed if the PKCS #11 library logged in by itself. */
 	bool lacks_login;
 	/*
-	 * For REASON_IGNORED_ERROR: how many operations of the faulted type the command completed
-	 * in this trial and in the baseline.
+	 * For REASON_IGNORED_ERROR: the type of the skipped operation, and how many of them the
+	 * command completed in this trial and in the baseline.
 	 */
+	const char *skipped;
 	unsigned n_completed, n_expected;
 };
 

@@ -41,12 +41,12 @@ class ProgressTest(LabTest):
         """Asserts that 'text' ends by erasing the progress line with at least 'width' spaces."""
         self.assertRegex(text, r"\r {%d,}\r\Z" % width)
 
-    def test_drill_counts_the_trials_of_both_rounds(self):
+    def test_drill_counts_the_extra_trials_as_a_second_phase(self):
         terminal = self.terminal("localhsm", "drill", "--jobs", "3", "--fail-on", "lost", "--output", "text", "--",
                                  "sh", "-c", "localhsm kms create-key && sleep 2")
         terminal.expect(r"in \d+ of \d+\s+trials", seconds=240)
-        totals = re.findall(r"Trials\D+\d+\D+(\d+)", terminal.everything.partition("Problem")[0])
-        self.assertEqual(("3", "4"), (totals[0], totals[-1]))
+        totals = re.findall(r"(Trials|Extra trials)\D+\d+\D+(\d+)", terminal.everything.partition("Problem")[0])
+        self.assertEqual({("Trials", "3"), ("Extra trials", "1")}, set(totals))
         self.assertRegex(terminal.everything, r"in 3 of 4\s+trials")
 
     def test_progress_line_counts_seconds_and_is_erased(self):

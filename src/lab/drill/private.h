@@ -34,6 +34,7 @@ struct baseline_passwords {
 struct tally {
 	const char *kind;
 	unsigned count;
+	bool is_operation; /* Set only for the first baseline run. */
 };
 /* Summarizes how the command's calls ended in one run. */
 struct work_done {

@@ -63,21 +63,25 @@ static bool is_void(const struct drill_request *request, const struct drill_tria
 	       !trial->was_injected && !request->only;
 }
 
-/* Counts the same trials as the report will. */
+/* The second round of trials is chosen after the first has ended, so it is counted separately. */
 static void show_progress(
     const struct drill_request *request, const struct drill_trial *trials, size_t count)
 {
-	size_t n_ended = 0, n_void = 0;
+	const bool is_extra =
+	    count > 0 && !request->only && drill_is_repetition(&trials[count - 1]);
+	size_t n_ended = 0, total = 0;
 
 	if (count > 0 && !trials[0].change && trials[0].guess < 0) {
 		ports_progress(request->ports, "Running the command without faults", 0, 0);
 		return;
 	}
 	for (size_t i = 0; i < count; i++) {
+		if (is_extra && !drill_is_repetition(&trials[i]))
+			continue;
 		n_ended += trials[i].n_runs > 0;
-		n_void += is_void(request, &trials[i]);
+		total++;
 	}
-	ports_progress(request->ports, "Trials", n_ended - n_void, count - n_void);
+	ports_progress(request->ports, is_extra ? "Extra trials" : "Trials", n_ended, total);
 }
 
 int drill_run_workers(struct setup *setup, struct drill_trial *trials, size_t count, size_t first,

@@ -298,6 +298,7 @@ static void write_lapse(const struct drill_lapse *lapse, struct bytes *out)
 	bytes_append_text_blob(out, lapse->error ? lapse->error : "");
 	bytes_append_u32(out, lapse->n_failed);
 	bytes_append_u32(out, lapse->lacks_login);
+	bytes_append_text_blob(out, lapse->skipped ? lapse->skipped : "");
 	bytes_append_u32(out, lapse->n_completed);
 	bytes_append_u32(out, lapse->n_expected);
 }
@@ -384,6 +385,7 @@ static void read_lapse(struct pool *pool, struct bytes_reader *reader, struct dr
 	lapse->error = read_text(pool, reader);
 	lapse->n_failed = bytes_read_u32(reader);
 	lapse->lacks_login = bytes_read_u32(reader) != 0;
+	lapse->skipped = read_text(pool, reader);
 	lapse->n_completed = bytes_read_u32(reader);
 	lapse->n_expected = bytes_read_u32(reader);
 }

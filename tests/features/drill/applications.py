@@ -111,6 +111,9 @@ class ApplicationTest(DrillCase):
         sign = "alice crypto sign ecdsa --key-filter attr.label=signer --hash-function sha256 --data eA=="
         self.assertEqual("ignored-error", self.trial(sign + " | tee log", "sign:1:throttled", status=1)["reason"])
         self.assertEqual("same", self.trial(f"{sign} || {sign}", "sign:1:throttled")["verdict"])
+        data = self.run_drill(f"if alice key list | grep signer; then {sign}; fi", "--only", "login:1:unreachable").data
+        self.assertEqual((data["summary"], data["trials"][0]["reason"]),
+                         ("Drill failed: the command skipped an operation in 1 of 1 trial.", "ignored-error"))
 
     def test_script_that_ignores_a_failed_verification_fails(self):
         self.estate.ask("key", "generate-asymmetric-pair", "ec", "--curve", "secp256r1", "--public-label", "verifier",

@@ -177,6 +177,12 @@ int lapses_learn(struct setup *setup, struct drill *drill, struct error *err)
 			*untested = log.untested;
 		bytes_done(&log.text);
 	}
+	for (size_t i = 0; i < drill->n_reads; i++) {
+		struct tally *tally = find_tally(&setup->work[0], drill->reads[i].kind);
+
+		if (tally)
+			tally->is_operation = drill->reads[i].is_operation;
+	}
 	array_sort(
 	    (void *)untested->items, untested->count, sizeof(*untested->items), compare_texts);
 	return rc;
@@ -226,14 +232,30 @@ static bool stopped_working(const struct setup *setup, const struct event_log *l
 	       n_completed + FAILURES_MIN < setup->work[1].n_completed;
 }
 
+/* Looks for a cryptographic operation that the command skipped, whichever request failed. */
+static struct drill_lapse find_skipped(const struct setup *setup, const struct work_done *work)
+{
+	for (size_t i = 0; i < setup->work[0].n_kinds; i++) {
+		const struct tally *expected = &setup->work[0].completed[i];
+		const unsigned n_completed = count_completed(work, expected->kind);
+
+		/* A missing operation proves nothing if their number varies between runs. */
+		if (expected->is_operation && n_completed < expected->count &&
+		    expected->count == count_completed(&setup->work[1], expected->kind))
+			return (struct drill_lapse){.reason = REASON_IGNORED_ERROR,
+			    .skipped = expected->kind,
+			    .n_completed = n_completed,
+			    .n_expected = expected->count};
+	}
+	return (struct drill_lapse){.reason = REASON_NONE};
+}
+
 static struct drill_lapse find_lapse(
     const struct setup *setup, const struct event_log *log, const struct drill_trial *trial)
 {
 	const struct streak *streak = find_streak(log, log->faulted_process);
 	const struct drill_change *change = trial->change;
 	const bool *allows = setup->request->allows;
-	const unsigned n_completed = count_completed(&log->work, change->kind);
-	const unsigned n_expected = count_completed(&setup->work[0], change->kind);
 
 	if (streak && never_recovered(setup, log, streak, trial->runs)) {
 		const bool lacks_login = change->is_operation &&
@@ -248,17 +270,11 @@ static struct drill_lapse find_lapse(
 			    .n_failed = streak->count,
 			    .lacks_login = lacks_login};
 	}
-	if (!change->is_operation || trial->runs[0].status != 0)
+	if (trial->runs[0].status != 0)
 		return (struct drill_lapse){.reason = REASON_NONE};
-	if (allows[REASON_IGNORED_ERROR] && stopped_working(setup, log))
+	if (change->is_operation && allows[REASON_IGNORED_ERROR] && stopped_working(setup, log))
 		return (struct drill_lapse){.reason = REASON_NO_RECOVERY};
-	/* A missing operation proves nothing if the number of operations varies between runs. */
-	if (n_completed < n_expected &&
-	    n_expected == count_completed(&setup->work[1], change->kind))
-		return (struct drill_lapse){.reason = REASON_IGNORED_ERROR,
-		    .n_completed = n_completed,
-		    .n_expected = n_expected};
-	return (struct drill_lapse){.reason = REASON_NONE};
+	return find_skipped(setup, &log->work);
 }
 
 int lapses_check(

@@ -67,10 +67,10 @@
 	"}\n"
 #define SEE_GUIDE "The manual's page services.md has complete programs in Python and Java."
 
-#define IGNORED_ERROR "ignored-error", "The command reports success after an operation failed"
+#define IGNORED_ERROR "ignored-error", "The command reports success after it skips an operation"
 #define ALLOW_FAILED_REQUESTS                                                                      \
-	"If the command tests a service that reports a failed request to its caller, add "         \
-	"--allow-failed-requests. "
+	"If the command tests a service that reports a failed request to its caller, or if it "    \
+	"skips the operation on purpose, add --allow-failed-requests. "
 #define FAILED_READ                                                                                \
 	"failed-read", "The command treats a failed query as an empty result",                     \
 	    "Stop the script if a login or a list command fails. A failed query doesn't mean "     \

@@ -168,7 +168,7 @@ static void say_lapse(struct page *page, const struct drill_trial *trial)
 		page_say(page, "%s", period && period[1] == '\0' ? " " : ". ");
 	} else if (lapse->reason == REASON_IGNORED_ERROR) {
 		page_say(page, "The command completed only %u of the baseline's %u '%s' %s. ",
-		    lapse->n_completed, lapse->n_expected, trial->change->kind,
+		    lapse->n_completed, lapse->n_expected, lapse->skipped,
 		    plural(lapse->n_expected, "operation", "operations"));
 	}
 }

@@ -39,7 +39,7 @@ static const struct mark {
     [DRILL_STUCK] = {"stuck", "STUCK", PAGE_WARNING,
 	"The command and its rerun both failed, but caused no damage."},
     [DRILL_SILENT] = {"silent", "SILENT", PAGE_BAD,
-	"The command reported success, but the result was wrong."},
+	"The command reported success, but it skipped an operation or its result was wrong."},
     [DRILL_LOST] = {"lost", "LOST", PAGE_BAD, "The command destroyed the last copy of a key."},
     [MARK_DAMAGE] = {"damage", "DAMAGE", PAGE_BAD,
 	"The command and its rerun both failed. A resource was duplicated, deleted, or made "

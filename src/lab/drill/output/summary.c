@@ -85,6 +85,19 @@ bool drill_passes(const struct drill_view *view)
 		   drill_count_untested(view->drill) == 0);
 }
 
+enum finding { FOUND_WRONG, FOUND_SKIPPED, FOUND_DOWN, FOUND_HANG, FOUND_STUCK, FINDINGS };
+
+static enum finding finding_of(const struct drill_trial *trial)
+{
+	if (trial->lapse.reason == REASON_NO_RECOVERY)
+		return FOUND_DOWN;
+	if (drill_has_timeout(trial))
+		return FOUND_HANG;
+	if (drill_severity(trial) < DRILL_SILENT)
+		return FOUND_STUCK;
+	return trial->differences.count > 0 ? FOUND_WRONG : FOUND_SKIPPED;
+}
+
 /*
  * Appends a summary such as "Drill failed: the command timed out in 2 of 10 trials", without a
  * final period. The summary counts the trials whose result is 'severity' or worse.
@@ -92,46 +105,28 @@ bool drill_passes(const struct drill_view *view)
 static void describe_trials(
     const struct drill *drill, const char *result, enum drill_verdict severity, struct bytes *out)
 {
+	static const char *const phrases[FINDINGS] = {"produced a wrong result",
+	    "skipped an operation", "didn't recover", "timed out", "failed again when rerun"};
 	const size_t count = count_at_least(drill, severity);
-	const bool are_all_severe = count == count_at_least(drill, DRILL_SILENT);
-	size_t n_hung = 0, n_down = 0;
+	size_t counts[FINDINGS] = {0}, n_listed = 0;
 
-	for (size_t i = 0; i < drill->n_trials; i++) {
-		n_hung += drill_has_timeout(&drill->trials[i]);
-		n_down += drill->trials[i].lapse.reason == REASON_NO_RECOVERY;
+	for (size_t i = 0; i < drill->n_trials; i++)
+		counts[finding_of(&drill->trials[i])] +=
+		    drill_severity(&drill->trials[i]) >= severity;
+	bytes_append_format(out, "Drill %s: the %s", result,
+	    counts[FOUND_DOWN] == count ? "application" : "command");
+	if (severity == DRILL_LOST) {
+		bytes_append_text(out, " lost key material");
+	} else if (severity == DRILL_RECOVERED && counts[FOUND_STUCK] > 0) {
+		bytes_append_text(out, " didn't succeed on the first attempt");
+	} else {
+		for (enum finding i = 0; i < FINDINGS; i++) {
+			if (counts[i] > 0)
+				bytes_append_format(
+				    out, "%s %s", n_listed++ ? " or" : "", phrases[i]);
+		}
 	}
-	if (severity == DRILL_LOST)
-		bytes_append_format(out, "Drill %s: the command lost key material in %zu of %zu %s",
-		    result, count, COUNTED(drill->n_trials, "trial"));
-	else if (!are_all_severe && severity == DRILL_RECOVERED)
-		bytes_append_format(out,
-		    "Drill %s: the command didn't succeed on the first attempt in %zu of %zu %s",
-		    result, count, COUNTED(drill->n_trials, "trial"));
-	else if (!are_all_severe)
-		bytes_append_format(out,
-		    "Drill %s: the command produced a wrong result or failed again when rerun in "
-		    "%zu of %zu %s",
-		    result, count, COUNTED(drill->n_trials, "trial"));
-	else if (n_down == count)
-		bytes_append_format(out,
-		    "Drill %s: the application didn't recover in %zu of %zu %s", result, count,
-		    COUNTED(drill->n_trials, "trial"));
-	else if (n_down > 0)
-		bytes_append_format(out,
-		    "Drill %s: the command produced a wrong result or didn't recover in %zu of %zu "
-		    "%s",
-		    result, count, COUNTED(drill->n_trials, "trial"));
-	else if (n_hung == count)
-		bytes_append_format(out, "Drill %s: the command timed out in %zu of %zu %s", result,
-		    count, COUNTED(drill->n_trials, "trial"));
-	else if (n_hung > 0)
-		bytes_append_format(out,
-		    "Drill %s: the command produced a wrong result or timed out in %zu of %zu %s",
-		    result, count, COUNTED(drill->n_trials, "trial"));
-	else
-		bytes_append_format(out,
-		    "Drill %s: the command produced a wrong result in %zu of %zu %s", result, count,
-		    COUNTED(drill->n_trials, "trial"));
+	bytes_append_format(out, " in %zu of %zu %s", count, COUNTED(drill->n_trials, "trial"));
 }
 
 static void append_failure(const struct drill_view *view, struct bytes *out)
