@@ -51,6 +51,7 @@ enum option {
 	OPT_FAIL_FAST,
 	OPT_TIMEOUT,
 	OPT_MAX_COPY,
+	OPT_USE_ORIGINAL,
 	OPT_OUTPUT,
 	OPT_SAVE,
 };
@@ -140,6 +141,12 @@ static const struct option_spec options[] = {
 	.help = "The maximum size of the working directory, in megabytes. The limit exists because "
 		"the directory is copied for every trial. A higher value also lets the drill copy "
 		"more of the other directories"},
+    [OPT_USE_ORIGINAL] = {.name = "use-original",
+	.type = OPTION_PATH,
+	.metavar = "PATH",
+	.flags = OPTION_REPEATS,
+	.help = "Don't copy this target of a symbolic link. All runs then share the original, and "
+		"their changes aren't undone, so back it up first. You can repeat this option"},
     [OPT_OUTPUT] = OUTPUT_OPTION(formats),
     [OPT_SAVE] = SAVE_OPTION(".html, .md, or .xml (JUnit)"),
 };
@@ -322,6 +329,7 @@ static int run_trials(struct command_context *context, const struct args *args,
 	int rc;
 
 	request.argv = args_list(args, OPT_COMMAND, &request.argc);
+	request.originals = args_list(args, OPT_USE_ORIGINAL, &request.n_originals);
 	if (!request.program)
 		rc = error_raisef(
 		    err, ERR_RUN, "Cannot locate the localhsm executable: %s", strerror(errno));
@@ -346,8 +354,9 @@ static void quote_command(const struct args *args, struct bytes *before, struct 
 {
 	static const enum option repeated[] = {OPT_SNAPSHOT, OPT_APPLY, OPT_ALLOW_FAILED_REQUESTS,
 	    OPT_ALLOW_NO_RECOVERY, OPT_TIMEOUT, OPT_MAX_COPY};
-	size_t count;
+	size_t count, n_originals;
 	const char *const *argv = args_list(args, OPT_COMMAND, &count);
+	const char *const *originals = args_list(args, OPT_USE_ORIGINAL, &n_originals);
 
 	quoted_append_words(before, "localhsm", "drill");
 	for (size_t i = 0; i < ARRAY_LENGTH(repeated); i++) {
@@ -357,6 +366,8 @@ static void quote_command(const struct args *args, struct bytes *before, struct 
 		if (options[repeated[i]].type != OPTION_FLAG)
 			quoted_append_words(before, args_text(args, repeated[i]));
 	}
+	for (size_t i = 0; i < n_originals; i++)
+		quoted_append_words(before, "--use-original", originals[i]);
 	bytes_append_text(after, "--");
 	for (size_t i = 0; i < count; i++)
 		quoted_append_words(after, argv[i]);

@@ -390,6 +390,8 @@ struct drill_request {
 	unsigned limit_seconds;
 	/* The size limit for the working directory. It also scales the limits for other copies. */
 	uint64_t copy_megabytes;
+	const char *const *originals; /* The paths whose originals the command may change. */
+	size_t n_originals;
 };
 /*
  * Copies the user's CloudHSM client directory into 'workspace'. Set 'is_own' if localhsm manages

@@ -134,9 +134,7 @@ static int adapt_isolation(
 	*has_adapted = false;
 	if (obstacles.crosses_mounts && run->status != 0)
 		return isolation_allow_rename(setup, has_adapted, err);
-	if (obstacles.explanation)
-		return 0;
-	if (obstacles.needs_public_directory)
+	if (obstacles.needs_public_directory && !obstacles.explanation)
 		rc = landlock_allow_public(setup, has_adapted, err);
 	if (rc == 0 && !*has_adapted && run->status != 0)
 		rc = isolation_fall_back(setup, has_adapted, err);

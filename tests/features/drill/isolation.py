@@ -625,57 +625,65 @@ class CorrectScriptTest(OutsideCase):
         for words in ["init"], ["add", "."], ["commit", "--message", "first"]:
             git(self.estate.work, *words)
 
-    def test_tracked_absolute_link_leaves_the_checkout_clean(self):
+    def assertOffersOriginal(self, result):
+        self.assertRefused(result)
+        self.assertRegex(result.data, f"--use-original PATH.* targets: {self.secret.parent}$")
+        self.assertEqual(files_of(self.secret.parent), {str(self.secret): b"old\n"})
+
+    @unittest.skipIf(LANDLOCK_VERSION < 3, "it needs Landlock")
+    def test_tracked_absolute_link_leaves_the_checkout_clean_if_writes_can_be_blocked(self):
         script = "git diff --exit-code; grep old secrets/admin"
         self.link(self.secret.parent)
         self.commit(script + "\ncarol")
-        result = self.keeps_originals(EACH_MODE, script)
+        result = self.keeps_originals(one_of(WITH_MOUNTS) + one_of(WITHOUT_MOUNTS), script)
         if WITHOUT_MOUNTS:
-            self.assertIn(f"which the command might change: {self.secret.parent}.", result.stderr)
+            self.assertIn(f"blocks writes to these paths: {self.outside}", result.stderr)
             self.assertEqual(result.data["uncopied-paths"], [str(self.secret.parent)])
+        for machine in one_of(WATCH_ONLY):
+            self.assertOffersOriginal(self.start(machine, script + "\ncarol", "drill"))
 
-    @unittest.skipIf(LANDLOCK_VERSION < 3, "it needs Landlock")
-    def test_script_that_checks_a_link_cannot_overwrite_its_target(self):
-        script = "git diff --quiet; echo new >secrets/admin; carol"
-        self.link(self.secret.parent)
-        self.commit(script)
-        for machine in one_of(WITHOUT_MOUNTS):
-            self.assertIn(f"blocked a write to your original file {self.secret}.",
-                          self.start(machine, script, "drill").data)
-            self.assertEqual(self.secret.read_text(), "old\n")
-
-    def test_new_file_is_visible_through_a_link_and_a_hard_coded_path(self):
-        self.link(os.path.relpath(self.secret.parent, self.estate.work))
-        script = f"echo new >secrets/next; grep new {self.secret.parent}/next; rm secrets/next; carol"
-        for machine in EACH_MODE:
-            result = self.start(machine, script, "drill", *ONE_TRIAL, check=True)
-            self.assertEqual(f"which the command might change: {self.secret.parent}." in result.stderr,
-                             machine in NO_MOUNTS)
-            self.assertEqual(files_of(self.outside), {str(self.secret): b"old\n"})
-
-    def test_target_that_might_be_shared_is_named_before_the_first_run(self):
-        self.link(self.secret.parent)
-        for machine in NO_MOUNTS:
-            result = self.start(machine, "echo started; false", "drill")
-            self.assertIn(f"copies of these link targets: {self.secret.parent}.", result.stderr.partition("started")[0])
-
-    def test_target_that_cannot_have_an_overlay_is_shared_too(self):
+    def test_target_that_cannot_have_an_overlay_is_mounted_read_only_for_the_retry(self):
         self.link(self.secret.parent)
         os.mkfifo(self.secret.with_name("pipe"))
         for machine in one_of(WITH_MOUNTS):
-            for script in (f"touch secrets/next; rm {self.secret.parent}/next",
-                           f'[ $(dirname "$(readlink secrets)") = {self.outside} ]; touch secrets/next && exit 1'):
-                data = self.passes(machine, script + "; carol")
-                self.assertEqual((data["protection"], data["uncopied-paths"]),
-                                 ("mount-namespace", [str(self.secret.parent)]))
+            data = self.passes(machine, f"""[ $(dirname "$(readlink secrets)") = {self.outside} ]
+                touch secrets/next && exit 1; carol""")
+            self.assertEqual((data["protection"], data["uncopied-paths"]),
+                             ("mount-namespace", [str(self.secret.parent)]))
 
-    def test_target_that_the_script_overwrites_is_never_shared(self):
+    def test_retry_with_the_original_can_write_neither_to_it_nor_next_to_it(self):
         self.link(self.secret.parent)
-        for machine in NO_MOUNTS:
-            result = self.start(machine, f"echo newer >secrets/admin; grep new {self.secret}; carol", "drill")
-            self.assertRefused(result)
-            self.assertIn(f"hard-coded path to reach these paths: {self.secret.parent}.", result.stderr)
-            self.assertEqual(self.secret.read_text(), "old\n")
+        # The second script makes the drill consider allowing writes to a world-writable parent directory.
+        self.addCleanup(os.chmod, self.lab.dir, os.stat(self.lab.dir).st_mode)
+        for first in ":", f"rm $(mktemp -p {self.lab.dir})":
+            for machine in NO_MOUNTS:
+                script = f"""[ "$(readlink secrets)" = {self.secret.parent} ]; {first}
+                    echo new >secrets/../audit || echo new >secrets/admin; carol"""
+                self.assertOffersOriginal(self.start(machine, script, "drill"))
+                self.assertEqual(os.listdir(self.outside), ["secrets"])
+            os.chmod(self.lab.dir, 0o1777)
+
+    def test_script_that_also_uses_a_hard_coded_path_needs_the_option(self):
+        self.link(self.secret.parent)
+        # The pipe prevents an overlay. The script fails with a copy before it overwrites anything.
+        os.mkfifo(self.secret.with_name("pipe"))
+        script = f"echo new >secrets/next; grep new {self.secret.parent}/next; mv secrets/next secrets/admin; carol"
+        for machine in EACH_MODE:
+            self.assertOffersOriginal(self.start(machine, script, "drill", *ONE_TRIAL))
+            data = self.passes(machine, script, *ONE_TRIAL, "--use-original", "secrets")
+            self.assertIn(" --use-original secrets ", data["trials"][0]["repeat"])
+            self.assertEqual(self.secret.read_text(), "new\n")
+            self.secret.write_text("old\n")
+
+    def test_option_shares_only_the_named_original(self):
+        self.link(self.secret.parent)
+        for machine in EACH_MODE:
+            self.passes(machine, "echo new >secrets/admin; touch secrets/next; carol", *ONE_TRIAL, "--use-original",
+                        str(self.secret))
+            self.assertEqual(files_of(self.outside), {str(self.secret): b"new\n"})
+            self.secret.write_text("old\n")
+        for path, text in ("missing", "No such file"), ("script.sh", "always protects"), ("/", "always protects"):
+            self.assertIn(text, self.start(["env"], "carol", "drill", "--use-original", path).data)
 
     def test_script_that_fails_for_another_reason_changes_no_original(self):
         self.link(self.secret.parent)

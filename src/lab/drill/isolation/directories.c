@@ -60,16 +60,15 @@ static void add_mentioned(const struct setup *setup, const char *text)
 	while (*(text += strspn(text, PATH_SEPARATORS)) != '\0') {
 		const size_t len = strcspn(text, PATH_SEPARATORS);
 		const char *up = memmem(text, len, "../..", strlen("../.."));
-		const char *path = up ? up : text;
 
 		text += len;
-		if (up || path[0] == '/')
+		if (up)
 			drill_names_add(setup->pool, &setup->isolation->mentioned,
-			    pool_copy(setup->pool, path, (size_t)(text - path)));
+			    pool_copy(setup->pool, up, (size_t)(text - up)));
 	}
 }
 
-void directories_read_paths(const struct setup *setup, const char *file)
+static void read_paths(const struct setup *setup, const char *file)
 {
 	struct bytes text = BYTES_INIT;
 	struct error ignored = ERROR_INIT;
@@ -88,7 +87,7 @@ static void add_script(
 {
 	char real[PATH_MAX];
 
-	directories_read_paths(setup, script);
+	read_paths(setup, script);
 	add_directory(
 	    setup, pool_copy(setup->pool, script, file_directory_length(script)), false, found);
 	if (realpath(script, real))

@@ -345,11 +345,10 @@ int isolation_begin(struct setup *setup, struct error *err)
 	endpoints_find(setup, &isolation->endpoints);
 	rc = pool_check(setup->pool, err);
 	if (rc == 0)
+		rc = fallback_share_named(setup, err);
+	if (rc == 0)
 		rc = arrange(setup, err);
-	if (rc != 0)
-		return rc;
-	fallback_announce(setup);
-	return input_open(&isolation->input, err);
+	return rc == 0 ? input_open(&isolation->input, err) : rc;
 }
 
 /*
@@ -381,8 +380,22 @@ int isolation_allow_rename(const struct setup *setup, bool *has_changed, struct 
 
 int isolation_fall_back(const struct setup *setup, bool *has_changed, struct error *err)
 {
+	const struct isolation *isolation = setup->isolation;
+	int rc;
+
 	*has_changed = fallback_advance(setup);
-	return *has_changed ? arrange(setup, err) : 0;
+	rc = *has_changed ? arrange(setup, err) : 0;
+	/* Only the finished arrangement shows whether writes to the originals can be blocked. */
+	if (rc == 0 && !isolation->has_mounts && !isolation->landlock.protects_files &&
+	    fallback_advance(setup)) {
+		*has_changed = false;
+		return arrange(setup, err);
+	}
+	isolation_warn_about(setup,
+	    "The command failed with copies of link targets, so the drill tries again with the "
+	    "originals, and blocks writes to these paths: ",
+	    &isolation->read_only, "");
+	return rc;
 }
 
 const char *isolation_working_directory(const struct setup *setup)

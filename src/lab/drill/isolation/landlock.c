@@ -168,8 +168,15 @@ int landlock_allow_public(const struct setup *setup, bool *has_changed, struct e
 {
 	struct landlock *landlock = &setup->isolation->landlock;
 	const struct drill_names *guarded = &setup->isolation->guarded;
+	const struct drill_names *read_only = &setup->isolation->read_only;
 
+	/* A retry with the originals of link targets must never be able to write to them. */
 	*has_changed = !landlock->allows_public;
+	for (size_t i = 0; i < read_only->count; i++)
+		*has_changed =
+		    *has_changed && !find_public_ancestor(setup->pool, read_only->items[i]);
+	if (!*has_changed)
+		return 0;
 	landlock->allows_public = true;
 	for (size_t i = 0; i < guarded->count; i++) {
 		const char *ancestor = find_public_ancestor(setup->pool, guarded->items[i]);

@@ -206,10 +206,8 @@ void links_find_targets(const struct setup *setup, struct private_directories *f
 	if (checkout)
 		add_link(setup, NULL, checkout, found);
 	search(setup, isolation->directory, found);
-	for (size_t i = 0; i < isolation->mentioned.count; i++) {
-		if (isolation->mentioned.items[i][0] != '/')
-			add_link(setup, NULL, isolation->mentioned.items[i], found);
-	}
+	for (size_t i = 0; i < isolation->mentioned.count; i++)
+		add_link(setup, NULL, isolation->mentioned.items[i], found);
 	search(
 	    setup, pool_format(setup->pool, "%s/" TRIAL_ESTATE, setup->request->workspace), found);
 	/* The list grows during this loop, because a link's target can contain more links. */

@@ -187,9 +187,13 @@ static bool mount_working_directory(const struct setup *setup, const char *sandb
 bool mounts_enter(const struct setup *setup, const char *sandbox)
 {
 	const struct isolation *isolation = setup->isolation;
+	int *originals = pool_array(setup->pool, isolation->n_named + 1, sizeof(*originals));
 
-	if (!covers_unshare() || chdir(setup->request->workspace) != 0)
+	if (!originals || !covers_unshare() || chdir(setup->request->workspace) != 0)
 		return false;
+	/* An overlay around a path of --use-original would hide the original, so open it first. */
+	for (size_t i = 0; i < isolation->n_named; i++)
+		originals[i] = open(isolation->shared.items[i], O_PATH | O_CLOEXEC);
 	for (size_t i = 0; i < isolation->others.count; i++) {
 		const struct private_directory *other = &isolation->others.items[i];
 
@@ -200,8 +204,17 @@ bool mounts_enter(const struct setup *setup, const char *sandbox)
 		    !restore_workspace(setup, other->path))
 			return false;
 	}
+	for (size_t i = 0; i < isolation->n_named; i++) {
+		const char *path = isolation->shared.items[i];
+
+		if (trees_contain(&isolation->guarded, path) &&
+		    mount(pool_format(setup->pool, "/proc/self/fd/%d", originals[i]), path, "",
+			MS_BIND | MS_REC, NULL) != 0)
+			return false;
+	}
 	for (size_t i = 0; i < isolation->read_only.count; i++) {
-		if (!mount_read_only(isolation->read_only.items[i]))
+		if (!mount_read_only(isolation->read_only.items[i]) ||
+		    !restore_workspace(setup, isolation->read_only.items[i]))
 			return false;
 	}
 	return mount_working_directory(setup, sandbox) &&

@@ -299,21 +299,34 @@ void obstacles_check_trials(const struct setup *setup, const struct drill *drill
 const char *obstacles_suggest(const struct setup *setup)
 {
 	const struct isolation *isolation = setup->isolation;
+	struct drill_names targets = {.count = 0};
 	struct bytes text = BYTES_INIT;
 
-	if (isolation->has_mounts)
+	for (size_t i = 0; i < isolation->n_links; i++) {
+		if (fallback_has_mirror(setup, &isolation->links[i]))
+			drill_names_add(setup->pool, &targets, isolation->links[i].target);
+	}
+	if (targets.count > 0) {
+		bytes_append_text(&text,
+		    "If it does, check whether it uses a hard-coded path to a directory that the "
+		    "drill copies. Use only relative paths and links. For a link's target, you can "
+		    "instead make a backup and add --use-original PATH, which lets every run "
+		    "overwrite the original. The drill copied these targets: ");
+		drill_append_paths(&targets, &text);
+	} else if (isolation->has_mounts) {
 		bytes_append_text(&text,
 		    "If the command succeeds outside the drill, check whether it uses a Unix "
 		    "socket or a named pipe. The drill copies several directories, such as the "
 		    "working directory and your home directory. The command can't reach other "
 		    "programs through a socket or pipe in a copied directory");
-	else
+	} else {
 		bytes_append_format(&text,
 		    "If the command succeeds outside the drill, check whether it uses absolute "
-		    "paths to files in the working directory, your home directory, or a link's "
-		    "target. The drill runs the command in copies of those directories. The copies "
-		    "can't appear at the original paths, because %s",
+		    "paths to files in the working directory or your home directory. The drill "
+		    "runs the command in copies of those directories. The copies can't appear at "
+		    "the original paths, because %s",
 		    isolation->why_no_mounts);
+	}
 	return pool_take(setup->pool, &text);
 }
 

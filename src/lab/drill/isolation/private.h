@@ -137,16 +137,15 @@ struct isolation {
 	struct user_link *links;
 	size_t n_links;
 	struct drill_names special;   /* The sockets and named pipes. */
-	struct drill_names mentioned; /* See directories_read_paths(). */
+	struct drill_names mentioned; /* The paths with "../.." in the command or scripts. */
 
-	/* The link targets that fallback_advance() chose not to copy, and those to guard. */
+	/*
+	 * The paths that get no copy. The first 'n_named' are those of --use-original. The rest are
+	 * inside the 'read_only' originals, which are guarded although they are link targets.
+	 */
 	struct drill_names shared, read_only;
-	enum fallback {
-		FALLBACK_HARD_CODED,
-		FALLBACK_LINK_TEXT,
-		FALLBACK_UNDO,
-		FALLBACK_NONE
-	} fallback;
+	size_t n_named;
+	bool has_tried_originals;
 
 	/* The remaining fields describe the current arrangement. */
 	struct private_directories others; /* The private directories besides the working one. */
@@ -202,11 +201,6 @@ void isolation_warn_about(const struct setup *setup, const char *before,
  * Lists the directories that must be copied for each trial, in addition to the working directory.
  */
 void directories_find(const struct setup *setup, struct private_directories *found);
-/*
- * Adds the absolute paths in a text file, and the paths that contain "../..", to the mentioned
- * paths. directories_find() does this for the tested command line and its scripts.
- */
-void directories_read_paths(const struct setup *setup, const char *file);
 /* Returns the outermost entry of 'directories' that contains 'path', or NULL if there is none. */
 const struct private_directory *directories_containing(
     const struct private_directories *directories, const char *path);
@@ -271,11 +265,13 @@ MUST_CHECK int links_finish(const struct setup *setup, struct error *err);
 
 /* fallback.c */
 
-/* Before the first run, names the link targets that fallback_advance() might choose. */
-void fallback_announce(const struct setup *setup);
+/* Call this before the first arrangement. It applies --use-original, and fails with ERR_RUN. */
+MUST_CHECK int fallback_share_named(const struct setup *setup, struct error *err);
+/* Returns true if the link leads to a mirror that --use-original could replace. */
+bool fallback_has_mirror(const struct setup *setup, const struct user_link *link);
 /*
- * After the first baseline run has failed, chooses the link targets that the next
- * attempt shouldn't copy. Returns false if there is nothing left to try.
+ * After the first baseline run has failed, chooses write-protected originals for the rewritten
+ * links. The next call restores the copies. Returns false if it changed nothing.
  */
 bool fallback_advance(const struct setup *setup);
 
