@@ -500,21 +500,24 @@ static void write_details(struct bytes *text)
 	    "final state is wrong, an output file is missing or empty, or a failed operation was "
 	    "ignored. The result 'lost' means that the command destroyed the last copy of a key.",
 
-	    "A process has never recovered if, after the fault has ended, its last three or more "
-	    "library calls fail, and the command completes fewer operations than in the baseline. "
-	    "Failures to log in or to clean up aren't counted, nor are those that also occur in "
-	    "the baseline. If the command fails, three of the calls must come from one thread, "
-	    "unless there are at least 20, because each thread of an exiting process can fail "
-	    "once. The result is 'stuck' with the reason 'no-recovery'. The drill doesn't rerun "
-	    "the command, because a restart hides this bug. To turn the finding off, specify "
-	    "--allow-no-recovery.",
+	    "A process that uses a CloudHSM library has never recovered if it ends with three or "
+	    "more failed calls after the fault, and the command exits with status 0 or times out "
+	    "after fewer operations than in the baseline. Failures to clean up aren't counted, nor "
+	    "are those that also occur in the baseline. The result is 'stuck' with the reason "
+	    "'no-recovery', which --allow-no-recovery turns off. In every other case in which the "
+	    "process had work left but didn't work again, the report says that recovery wasn't "
+	    "tested.",
+
+	    "If an application stays down after an outage ended its PKCS #11 login, the drill "
+	    "repeats the trial with a library that logs in again by itself, as AWS's library "
+	    "probably does. If the application then recovers, the drill only warns, unless you "
+	    "specify '--fail-on stuck'. An application that stays down when its login survives "
+	    "fails the drill.",
 
 	    "The command has ignored an error if it exits with status 0, but completes fewer "
 	    "cryptographic operations of any type than in the baseline. The rule applies only "
 	    "if both baseline runs complete the same number. The result is 'silent' with the "
-	    "reason 'ignored-error'. To turn the finding off, specify --allow-failed-requests. To "
-	    "test a service, use a command that starts the service, sends it at least ten "
-	    "requests, and stops it.",
+	    "reason 'ignored-error'. To turn the finding off, specify --allow-failed-requests.",
 
 	    "If one of localhsm's guesses about AWS affects your command, the drill adds a trial "
 	    "that simulates what happens if the guess is wrong. The trial is named 'guess:NAME', "

@@ -66,8 +66,8 @@ static inline const char *trial_fault_name(enum trial_fault fault)
 #define TRIAL_CHANGES "changes"
 /*
  * Name of the file that logs how the command's calls ended. Each line has these tab-separated
- * fields: an enum trial_event, the process ID, the thread ID, the program name, and the event's
- * text.
+ * fields: an enum trial_event, the process ID, the thread ID, the Unix session ID, the program
+ * name, and the event's text.
  */
 #define TRIAL_EVENTS "events"
 /*
@@ -117,6 +117,26 @@ enum trial_event {
 	EVENT_FAILED = '-',    /* A library call failed. The text is the error. */
 	/* No fault can be injected into a request that succeeded. The text names the call. */
 	EVENT_UNTESTED = '?',
+	EVENT_LIBRARY = 'L', /* A library was opened. The text is a decimal enum trial_library. */
+	/* A login was attempted. The text is the cluster ID, a space, and the username. */
+	EVENT_LOGIN = 'U',
+	/* An outage met a PKCS #11 login, so GUESS_PKCS11_LOGIN_AFTER_OUTAGE affects the result. */
+	EVENT_LOGIN_GUESS = 'G',
+	EVENT_SEARCH = 'F',  /* A search for keys was attempted. */
+	EVENT_SESSION = 'S', /* A PKCS #11 session was opened. */
+	EVENT_RANDOM = 'R',  /* An HSM generated random numbers. */
+};
+
+/* The libraries through which a process uses the HSMs. They determine the drill's advice. */
+enum trial_library {
+	USES_NO_LIBRARY,
+	USES_JCE,
+	USES_OPENSSL, /* The CloudHSM engine or provider. */
+	USES_PKCS11,  /* The PKCS #11 library, without any of the wrappers that follow. */
+	USES_LIBP11,
+	USES_PYKCS11,
+	USES_SUNPKCS11,
+	TRIAL_LIBRARIES
 };
 
 enum password_use { PASSWORD_SET, PASSWORD_ACCEPTED, PASSWORD_REFUSED };

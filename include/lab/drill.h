@@ -156,14 +156,15 @@ const char *drill_reason_name(enum drill_reason reason);
 /* Describes how the command mishandled a fault. The strings need escaping. */
 struct drill_lapse {
 	enum drill_reason reason;
+	/* True if a process didn't work again, but the run can't show that it never would. */
+	bool is_recovery_untested;
 	/*
-	 * For REASON_NO_RECOVERY: the program, the number of its calls that failed after the fault
-	 * had ended, and the last error. If the command just stopped sending requests, 'n_failed'
-	 * is 0.
+	 * If a process didn't work again: the program, the number of its calls that failed after
+	 * the fault had ended, and the most frequent errors with their counts.
 	 */
-	const char *program, *error;
+	const char *program, *errors;
 	unsigned n_failed;
-	/* True if the process wouldn't have failed if the PKCS #11 library logged in by itself. */
+	/* True if the process works again when the PKCS #11 library logs in again by itself. */
 	bool lacks_login;
 	/*
 	 * For REASON_IGNORED_ERROR: the type of the skipped operation, and how many of them the
@@ -243,6 +244,7 @@ struct drill_trial {
 	size_t n_runs;
 	struct drill_differences differences;
 	struct drill_lapse lapse;
+	enum trial_library library; /* The library that the affected process had loaded. */
 	/*
 	 * Number of key wrap requests that the tested command sent. A request into which a failure
 	 * was injected isn't counted. Each trial runs in a worker process, and this field is valid
@@ -266,6 +268,7 @@ bool drill_has_timeout(const struct drill_trial *trial);
  * Returns the severity of a trial's result, for comparison with the --fail-on threshold. The
  * severity is normally trial->verdict. There is one exception: if a DRILL_STUCK command timed out,
  * damaged a resource, or never recovered, the function returns the more severe DRILL_SILENT.
+ * Staying down doesn't count if it happens only when the PKCS #11 library loses its login.
  */
 enum drill_verdict drill_severity(const struct drill_trial *trial);
 

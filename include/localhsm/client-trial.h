@@ -11,6 +11,7 @@
 #define LOCALHSM_CLIENT_TRIAL_H
 
 #include "base/attributes.h"
+#include "base/trial.h"
 
 struct connection;
 struct error;
@@ -23,10 +24,12 @@ struct ports;
  */
 MUST_CHECK int connection_trial_operation(
     struct connection *connection, const char *kind, struct error *err);
+/* Adds an event to the drill's log. 'text' may be NULL. */
+void trial_note(const struct ports *ports, enum trial_event event, const char *text);
 void trial_note_completed(const struct ports *ports, const char *kind);
 /*
  * Tells the drill that the call 'name' has ended. 'failure' describes the error, or is NULL. Also
- * pass NULL if a call that only cleans up or logs in has failed, because such a failure doesn't
+ * pass NULL if a call that only cleans up has failed, because such a failure doesn't
  * show that the application has stopped working.
  */
 void trial_end_call(const struct ports *ports, const char *name, const char *failure);

@@ -7,6 +7,7 @@
 #include "localhsm/client-trial.h"
 
 #include <pthread.h>
+#include <stdio.h>
 #include <string.h>
 
 /* The type of operation that this thread's current call has sent to an HSM, or NULL. */
@@ -102,13 +103,13 @@ void call_unlock(void *before)
 }
 
 /*
- * Returns true if a failed call shows that the application can't do its work. Cleaning up and
- * logging in don't count, and neither do routine results or the later calls of a failed operation.
+ * Returns true if a failed call shows that the application can't do its work. Cleaning up
+ * doesn't count, and neither do routine results or the later calls of a failed operation.
  */
 static bool is_failed_work(const char *name, CK_RV code)
 {
 	static const char *const chores[] = {"C_Initialize", "C_Finalize", "C_CloseSession",
-	    "C_CloseAllSessions", "C_Login", "C_Logout", "C_DestroyObject"};
+	    "C_CloseAllSessions", "C_Logout", "C_DestroyObject"};
 
 	if (text_is_among(name, chores, ARRAY_LENGTH(chores)))
 		return false;
@@ -120,13 +121,18 @@ static bool is_failed_work(const char *name, CK_RV code)
 static void tell_drill(const char *name, CK_RV code)
 {
 	const struct ports *ports = &module.application.host.ports;
+	char failure[128];
 
 	if (requested_kind && !strstr(name, "Update") &&
 	    (code == CKR_OK || code == CKR_SIGNATURE_INVALID))
 		trial_note_completed(ports, requested_kind);
 	requested_kind = NULL;
-	trial_end_call(
-	    ports, name, is_failed_work(name, code) ? return_code_name(code).text : NULL);
+	if (code == CKR_OK && strcmp(name, "C_OpenSession") == 0)
+		trial_note(ports, EVENT_SESSION, NULL);
+	if (code == CKR_OK && strcmp(name, "C_GenerateRandom") == 0)
+		trial_note(ports, EVENT_RANDOM, NULL);
+	(void)snprintf(failure, sizeof(failure), "%s from %s", return_code_name(code).text, name);
+	trial_end_call(ports, name, is_failed_work(name, code) ? failure : NULL);
 }
 
 CK_RV call_leave(const char *name, void *before, struct result result)

@@ -221,6 +221,13 @@ int connection_trial_read(struct connection *connection, const char *kind, struc
 		   : 0;
 }
 
+int connection_trial_search(struct connection *connection, const char *kind, struct error *err)
+{
+	if (connection_is_in_trial(connection))
+		trial_note(connection->client->ports, EVENT_SEARCH, kind);
+	return connection_trial_read(connection, kind, err);
+}
+
 int connection_trial_operation(struct connection *connection, const char *kind, struct error *err)
 {
 	if (!connection_is_in_trial(connection))
@@ -246,17 +253,21 @@ int connection_send_operation(
 
 int connection_trial_login(struct connection *connection, const char *username, struct error *err)
 {
+	const struct ports *ports = connection->client->ports;
+	char login[RESOURCE_ID_MAX + USERNAME_MAX + 2];
+
 	/*
 	 * 'localhsm drill' should inject login failures only into the user's program that it is
 	 * testing. Two other kinds of client are therefore excluded:
 	 * - localhsm's own tools, for which leniency_has_judge() returns false
 	 * - The simulated KMS, which is the only client that sets the 'anchor' field
 	 */
-	return connection->client->ports->trial && leniency_has_judge() &&
-		       !connection->client->anchor
-		   ? read_in_trial(connection,
-			 (struct trial_change){.kind = "login", .subject = username}, err)
-		   : 0;
+	if (!ports->trial || !leniency_has_judge() || connection->client->anchor)
+		return 0;
+	(void)snprintf(login, sizeof(login), "%s %s", connection->cluster_id, username);
+	trial_note(ports, EVENT_LOGIN, login);
+	return read_in_trial(
+	    connection, (struct trial_change){.kind = "login", .subject = username}, err);
 }
 
 int connection_begin_list(struct connection *connection, const char *kind, struct error *err)

@@ -425,6 +425,9 @@ MUST_CHECK int connection_send_in_trial(
  */
 MUST_CHECK int connection_trial_read(
     struct connection *connection, const char *kind, struct error *err);
+/* Like connection_trial_read(), but also counts the request as a search for keys. */
+MUST_CHECK int connection_trial_search(
+    struct connection *connection, const char *kind, struct error *err);
 /*
  * Lets the drill inject a failure into a login. Unlike connection_trial_read(), this function
  * doesn't require an earlier call to connection_request().

@@ -6,7 +6,7 @@
 /* True if this thread's current call has sent a request that wasn't offered to the drill. */
 static _Thread_local bool has_untested_request;
 
-static void note(const struct ports *ports, enum trial_event event, const char *text)
+void trial_note(const struct ports *ports, enum trial_event event, const char *text)
 {
 	if (ports->trial && ports->trial->event)
 		ports->trial->event(event, text);
@@ -26,7 +26,7 @@ void trial_offer(const struct ports *ports, struct trial_change *change)
 
 void trial_note_completed(const struct ports *ports, const char *kind)
 {
-	note(ports, EVENT_COMPLETED, kind);
+	trial_note(ports, EVENT_COMPLETED, kind);
 }
 
 void trial_end_call(const struct ports *ports, const char *name, const char *failure)
@@ -34,8 +34,8 @@ void trial_end_call(const struct ports *ports, const char *name, const char *fai
 	if (!ports->trial)
 		return;
 	if (failure)
-		note(ports, EVENT_FAILED, failure);
+		trial_note(ports, EVENT_FAILED, failure);
 	else if (has_untested_request)
-		note(ports, EVENT_UNTESTED, name);
+		trial_note(ports, EVENT_UNTESTED, name);
 	has_untested_request = false;
 }

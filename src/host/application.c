@@ -390,6 +390,7 @@ int application_open(struct application *application, struct error *err)
 	const char *warning = NULL;
 	int rc = open_clusters(application, &warning, err);
 
+	host_note_library(&application->host, library_of(application->host.program));
 	if (rc != 0)
 		rc = explain_chroot(application, rc, err);
 	if (rc != 0 && warning)

@@ -3,6 +3,7 @@
 #define LOCALHSM_HOST_HOME_PRIVATE_H
 
 #include "base/attributes.h"
+#include "localhsm/client.h"
 #include "localhsm/host.h"
 
 struct error;
@@ -118,5 +119,7 @@ void host_close_log(struct host *host);
  * must already be set.
  */
 void host_join_trial(struct host *host);
+/* Tells the drill, if there is one, through which libraries this process uses the HSMs. */
+void host_note_library(const struct host *host, enum client_library opened);
 
 #endif

@@ -10,11 +10,14 @@
 #include "base/sandbox.h"
 #include "base/secret.h"
 #include "host/home-private.h"
+#include "localhsm/client-trial.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <limits.h>
+#include <link.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -108,8 +111,8 @@ static void record_event(enum trial_event event, const char *text)
 {
 	char fields[FIELDS_SIZE];
 
-	(void)snprintf(
-	    fields, sizeof(fields), "%c\t%ld\t%ld", event, (long)getpid(), (long)gettid());
+	(void)snprintf(fields, sizeof(fields), "%c\t%ld\t%ld\t%ld", event, (long)getpid(),
+	    (long)gettid(), (long)getsid(0));
 	append_line(TRIAL_EVENTS, fields, text);
 }
 
@@ -168,6 +171,38 @@ static void record_wrapped_key(uint64_t reference, const unsigned char *data, si
 			    (struct trial_password){.verifier = reference}, text.data, text.len);
 		bytes_done(&text);
 	}
+}
+
+/* If the shared object is a known wrapper of PKCS #11, stores it in '*library' and returns 1. */
+static int find_wrapper(struct dl_phdr_info *object, size_t size UNUSED, void *library)
+{
+	static const struct {
+		const char *pattern;
+		enum trial_library library;
+	} wrappers[] = {{"*/engines*/*pkcs11.so", USES_LIBP11}, {"*/libp11.so*", USES_LIBP11},
+	    {"*/pkcs11prov.so", USES_LIBP11}, {"*/PyKCS11/*", USES_PYKCS11},
+	    {"*/libj2pkcs11.so", USES_SUNPKCS11}};
+
+	for (size_t i = 0; i < ARRAY_LENGTH(wrappers); i++) {
+		if (fnmatch(wrappers[i].pattern, object->dlpi_name, 0) == 0) {
+			*(enum trial_library *)library = wrappers[i].library;
+			return 1;
+		}
+	}
+	return 0;
+}
+
+void host_note_library(const struct host *host, enum client_library opened)
+{
+	enum trial_library library = opened == LIBRARY_JCE ? USES_JCE : USES_OPENSSL;
+	char text[16];
+
+	if (!host->ports.trial)
+		return;
+	if (opened == LIBRARY_PKCS11 && dl_iterate_phdr(find_wrapper, &library) == 0)
+		library = USES_PKCS11;
+	(void)snprintf(text, sizeof(text), "%d", library);
+	trial_note(&host->ports, EVENT_LIBRARY, text);
 }
 
 static void begin_elsewhere(struct trial_change *change)

@@ -103,6 +103,8 @@ static void tell_drill(const struct operation *operation, const struct call *cal
 		if (strcmp(operation->name, methods[i][0]) == 0)
 			name = methods[i][1];
 	}
+	if (rc == 0 && operation->run == run_random)
+		trial_note(&call->application->host.ports, EVENT_RANDOM, NULL);
 	trial_end_call(
 	    &call->application->host.ports, name, rc != 0 && !is_chore ? call->err.text : NULL);
 }

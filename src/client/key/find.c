@@ -195,7 +195,7 @@ static int list(struct connection *connection, const struct query *query, uint64
     uint64_t max_items, struct bytes *packed, struct key_page *page, struct error *err)
 {
 	unsigned waited = 0;
-	int rc = connection_trial_read(connection, "key-list", err);
+	int rc = connection_trial_search(connection, "key-list", err);
 
 	memset(page, 0, sizeof(*page));
 	if (rc != 0)
@@ -256,7 +256,7 @@ static int find(struct connection *connection, const struct query *query, uint64
 	struct selection selection;
 	uint64_t *found = NULL;
 	unsigned waited = 0;
-	int rc = connection_trial_read(connection, "key-find", err);
+	int rc = connection_trial_search(connection, "key-find", err);
 
 	if (rc != 0)
 		return rc;

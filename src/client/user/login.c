@@ -404,8 +404,10 @@ void connection_forget_login(struct connection *connection)
 
 bool connection_restores_login(const struct connection *connection)
 {
-	return connection->role != ROLE_NONE && connection->client->library == LIBRARY_PKCS11 &&
-	       !guess_holds(GUESS_PKCS11_LOGIN_AFTER_OUTAGE);
+	if (connection->role == ROLE_NONE || connection->client->library != LIBRARY_PKCS11)
+		return false;
+	trial_note(connection->client->ports, EVENT_LOGIN_GUESS, NULL);
+	return !guess_holds(GUESS_PKCS11_LOGIN_AFTER_OUTAGE);
 }
 
 void connection_suffer_outage(struct connection *connection)

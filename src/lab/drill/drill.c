@@ -57,8 +57,9 @@ bool drill_has_timeout(const struct drill_trial *trial)
 
 enum drill_verdict drill_severity(const struct drill_trial *trial)
 {
-	const bool is_severe = drill_has_damage(trial) || drill_has_timeout(trial) ||
-			       trial->lapse.reason == REASON_NO_RECOVERY;
+	const bool stays_down =
+	    drill_has_timeout(trial) || trial->lapse.reason == REASON_NO_RECOVERY;
+	const bool is_severe = drill_has_damage(trial) || (stays_down && !trial->lapse.lacks_login);
 
 	return trial->verdict == DRILL_STUCK && is_severe ? DRILL_SILENT : trial->verdict;
 }

@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/guess-set.h"
 #include "lab/drill.h"
+#include "lab/drill/events.h"
 #include "lab/drill/state.h"
 
 #include <limits.h>
@@ -31,18 +32,11 @@ struct baseline_passwords {
 	struct drill_names untraced_users, locked_clusters;
 };
 
-struct tally {
-	const char *kind;
-	unsigned count;
-	bool is_operation; /* Set only for the first baseline run. */
-};
 /* Summarizes how the command's calls ended in one run. */
 struct work_done {
-	struct tally *completed; /* The number of completed operations and changes of each type. */
-	size_t n_kinds;
-	unsigned n_completed; /* The sum over all types. */
-	/* The highest number of failed calls with which any process ended. */
-	unsigned n_final_failures;
+	struct tallies completed; /* The number of completed operations and changes of each type. */
+	struct caller *callers;   /* The processes that used the HSMs. */
+	size_t n_callers;
 };
 
 /* Contains the settings that all trials share, and the results of the baseline runs. */
@@ -60,7 +54,8 @@ struct setup {
 	/* The guesses that localhsm relied on during the baseline run. */
 	struct guess_set guesses;
 	struct baseline_passwords passwords;
-	struct work_done work[2]; /* The work of the first two baseline runs. */
+	struct work_done work[2];      /* The work of the first two baseline runs. */
+	struct drill_names operations; /* The types of cryptographic operation in the baseline. */
 	size_t n_baseline_runs;
 	/*
 	 * If true, the command runs with strict mode off, so localhsm accepts some requests that
@@ -140,6 +135,13 @@ bool drill_wants_rerun(const struct setup *setup, const struct drill *drill);
  * command is idempotent.
  */
 void drill_choose_repetitions(const struct setup *setup, struct drill *drill, bool may_rerun);
+
+/* logins.c */
+
+/* Adds the trials in which the PKCS #11 library logs in again by itself after an outage. */
+void logins_add_trials(struct drill *drill);
+/* After those trials, clears 'lacks_login' unless the application was seen to work again. */
+void logins_compare(struct drill *drill);
 
 /* trial.c */
 

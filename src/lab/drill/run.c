@@ -5,6 +5,7 @@
  * 2. Run the command twice to get a baseline (baseline.c).
  * 3. Choose the trials (choose.c), and run them in parallel (trial.c).
  * 4. Under different conditions, repeat some of the trials that passed.
+ * 5. If an application stayed down after it lost its login, try the other behavior (logins.c).
  *
  * Each trial runs in a forked worker process, in its own numbered directory. Workers return their
  * results through files, so the parent never sees changes that a worker makes to 'setup'.
@@ -225,6 +226,14 @@ static int repeat_trials(struct setup *setup, struct drill *drill, struct error 
 	return run_round(setup, drill, from, err);
 }
 
+static int try_other_login_behavior(struct setup *setup, struct drill *drill, struct error *err)
+{
+	const size_t from = drill->n_trials;
+
+	logins_add_trials(drill);
+	return run_round(setup, drill, from, err);
+}
+
 /* Removes the trials that never ran or that tested nothing. */
 static void drop_unused_trials(const struct drill_request *request, struct drill *drill)
 {
@@ -260,6 +269,9 @@ int drill_run(const struct drill_request *request, struct drill *drill, struct b
 		rc = run_round(&setup, drill, 0, err);
 	if (rc == 0 && !request->only && !drill->has_stopped)
 		rc = repeat_trials(&setup, drill, err);
+	if (rc == 0 && !drill->has_stopped)
+		rc = try_other_login_behavior(&setup, drill, err);
+	logins_compare(drill);
 	if (file_exists_in(request->workspace, AWS_SUBSTITUTE_MARKER))
 		request->warn(request->warn_context, AWS_SUBSTITUTE_NOTICE);
 	drop_unused_trials(request, drill);

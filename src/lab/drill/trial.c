@@ -295,7 +295,8 @@ static void write_lapse(const struct drill_lapse *lapse, struct bytes *out)
 {
 	bytes_append_u32(out, lapse->reason);
 	bytes_append_text_blob(out, lapse->program ? lapse->program : "");
-	bytes_append_text_blob(out, lapse->error ? lapse->error : "");
+	bytes_append_text_blob(out, lapse->errors ? lapse->errors : "");
+	bytes_append_u32(out, lapse->is_recovery_untested);
 	bytes_append_u32(out, lapse->n_failed);
 	bytes_append_u32(out, lapse->lacks_login);
 	bytes_append_text_blob(out, lapse->skipped ? lapse->skipped : "");
@@ -310,6 +311,7 @@ static void write_result(const struct drill_trial *trial, struct bytes *out)
 	bytes_append_u32(out, trial->continued_after_fault);
 	bytes_append_u32(out, trial->had_pending_work);
 	write_lapse(&trial->lapse, out);
+	bytes_append_u32(out, trial->library);
 	bytes_append_blob(out, &trial->guesses, sizeof(trial->guesses));
 	bytes_append_text_blob(out, trial->command ? trial->command : "");
 	bytes_append_u32(out, (uint32_t)trial->n_runs);
@@ -382,7 +384,8 @@ static void read_lapse(struct pool *pool, struct bytes_reader *reader, struct dr
 {
 	lapse->reason = (enum drill_reason)(bytes_read_u32(reader) % REASONS);
 	lapse->program = read_text(pool, reader);
-	lapse->error = read_text(pool, reader);
+	lapse->errors = read_text(pool, reader);
+	lapse->is_recovery_untested = bytes_read_u32(reader) != 0;
 	lapse->n_failed = bytes_read_u32(reader);
 	lapse->lacks_login = bytes_read_u32(reader) != 0;
 	lapse->skipped = read_text(pool, reader);
@@ -400,6 +403,7 @@ static bool read_result(struct pool *pool, struct bytes_reader *reader, struct d
 	trial->continued_after_fault = bytes_read_u32(reader) != 0;
 	trial->had_pending_work = bytes_read_u32(reader) != 0;
 	read_lapse(pool, reader, &trial->lapse);
+	trial->library = (enum trial_library)(bytes_read_u32(reader) % TRIAL_LIBRARIES);
 	bytes_read_exactly(reader, &trial->guesses, sizeof(trial->guesses));
 	trial->command = read_text(pool, reader);
 	if (!trial->change)

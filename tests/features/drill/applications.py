@@ -10,16 +10,16 @@ from drill_case import DrillCase
 from lab import ALICE
 
 PRELUDE = """
-import ctypes, os, sys, threading
+import ctypes, os, sys
 import cryptoki as ck
 module = ck.Module(os.environ["PKCS11_MODULE"])
 module.call("C_Initialize", None)
 session = module.open()
 
-def connect():
+def connect(is_token_key=False):
     session.ask("C_Logout")
     session.login(os.environ["CLOUDHSM_PIN"])
-    return session.generate(0x1080, {ck.VALUE_LEN: 32, ck.ENCRYPT: True})
+    return session.generate(0x1080, {ck.VALUE_LEN: 32, ck.ENCRYPT: True, ck.TOKEN: is_token_key})
 
 def works(key, session=session):
     return (session.ask("C_EncryptInit", ctypes.byref(ck.Mechanism(0x1081)), key) or session.ask(
@@ -27,9 +27,11 @@ def works(key, session=session):
 
 key = connect()
 """
-NEVER_RECOVERS = "results = [works(key) for _ in range(10)]"
+KEEPS_ITS_KEY = "results = [works(key) for _ in range(10)]"
+NEVER_RECOVERS = "key = connect(True); " + KEEPS_ITS_KEY
 RECOVERS = "for _ in range(10):\n    key = key if works(key) else connect()"
 OUTAGE, THROTTLING = "encrypt:1:unreachable", "encrypt:1:throttled"
+LOGIN_GUESS = "PKCS11_LOGIN_AFTER_OUTAGE"
 
 
 class ApplicationTest(DrillCase):
@@ -43,51 +45,59 @@ class ApplicationTest(DrillCase):
         """Returns the exit status, and the result, reason, and number of runs of each trial."""
         result = self.run_application(code, "--only", ",".join(trials), *options)
         self.assertEqual(0, result.answer["error_code"], result)
-        self.findings = result.data["findings"]
+        self.findings, self.summary = result.data["findings"], result.data["summary"]
+        self.recoveries = [(each.get("recovery-tested"), each.get("failed-calls")) for each in result.data["trials"]]
         return result.status, *((each["verdict"], each.get("reason"), len(each["runs"]))
                                 for each in result.data["trials"])
 
-    def test_process_that_never_logs_in_again_fails_and_names_the_guess(self):
-        self.assertEqual((1, ("stuck", "no-recovery", 1), ("silent", "ignored-error", 1)),
-                         self.outcomes(NEVER_RECOVERS, [OUTAGE, THROTTLING]))
-        self.assertEqual([(1, "no-login", "PKCS11_LOGIN_AFTER_OUTAGE"), (2, "ignored-error", None)],
-                         [(each["number"], each["cause"], each.get("guess")) for each in self.findings])
+    def test_process_that_never_logs_in_again_is_tried_with_both_behaviors(self):
+        both = ("stuck", "no-recovery", 1), ("same", None, 1)
+        self.assertEqual((0, *both), self.outcomes(NEVER_RECOVERS, [OUTAGE], "--allow-failed-requests"))
+        self.assertEqual([("no-login", LOGIN_GUESS, False)],
+                         [(each["cause"], each["guess"], each["fails"]) for each in self.findings])
+        self.assertRegex(self.summary, f"^Drill passed with a warning.*{LOGIN_GUESS}")
+        self.assertEqual((1, *both),
+                         self.outcomes(NEVER_RECOVERS, [OUTAGE], "--allow-failed-requests", "--fail-on", "stuck"))
+
+    def test_process_that_insists_on_a_new_login_fails_and_names_the_error(self):
+        result = self.run_application("""
+            is_lost = False
+            for _ in range(10):
+                if is_lost:
+                    pin = os.environ["CLOUDHSM_PIN"].encode()
+                    is_lost = session.ask("C_Login", 1, ck.buffer(pin), len(pin)) != 0
+                is_lost = is_lost or not works(key)
+            """, "--allow-failed-requests", "--only", f"{OUTAGE}+{LOGIN_GUESS}", "--output", "text")
+        self.assertEqual(1, result.status, result)
+        self.assertRegex(" ".join(result.stdout.split()),
+                         r"logged in again by itself.*CKR_USER_ALREADY_LOGGED_IN from C_Login \(9 calls\)")
 
     def test_each_finding_has_its_own_option(self):
-        self.assertEqual((1, ("stuck", "no-recovery", 1), ("same", None, 1)),
-                         self.outcomes(NEVER_RECOVERS, [OUTAGE, THROTTLING], "--allow-failed-requests"))
         self.assertEqual((1, ("same", None, 1), ("silent", "ignored-error", 1)),
                          self.outcomes(NEVER_RECOVERS, [OUTAGE, THROTTLING], "--allow-no-recovery"))
 
-    def test_service_that_stops_sending_requests_has_not_recovered(self):
-        self.assertEqual((1, ("stuck", "no-recovery", 1), ("same", None, 1)), self.outcomes(
-            "all(works(key) for _ in range(10))", [THROTTLING, "encrypt:10:throttled"], "--allow-failed-requests"))
+    def test_recovery_is_untested_if_the_process_sends_no_more_requests(self):
+        stops = "all(works(key) for _ in range(10))"
+        self.assertEqual((0, ("same", None, 1), ("same", None, 1)),
+                         self.outcomes(stops, [THROTTLING, "encrypt:10:throttled"], "--allow-failed-requests"))
+        self.assertEqual([(False, 0), (None, None)], self.recoveries)
+        self.assertRegex(self.summary, "Recovery wasn't tested.*--request")
 
-    def test_failed_command_is_rerun_only_if_its_process_gave_up(self):
-        self.assertEqual((1, ("stuck", "no-recovery", 1)),
-                         self.outcomes(NEVER_RECOVERS + "; sys.exit(not all(results))", [OUTAGE]))
+    def test_recovery_is_untested_if_the_command_fails(self):
         self.assertEqual((0, ("recovered", None, 2)),
-                         self.outcomes("sys.exit(not all(works(key) for _ in range(10)))", [OUTAGE]))
-
-    def test_threads_that_fail_once_each_while_the_process_exits_are_not_a_finding(self):
-        self.assertEqual((0, ("recovered", None, 2)), self.outcomes("""
-            results, barrier = [works(key)], threading.Barrier(5)
-            def work(own):
-                barrier.wait()
-                results.append(works(key, own))
-                barrier.wait()
-            threads = [threading.Thread(target=work, args=[module.open()]) for _ in range(5)]
-            for step in threading.Thread.start, threading.Thread.join:
-                list(map(step, threads))
-            sys.exit(not all(results))""", [OUTAGE]))
+                         self.outcomes(KEEPS_ITS_KEY + "; sys.exit(not all(results))", [OUTAGE]))
+        self.assertEqual([(False, 9)], self.recoveries)
 
     def test_calls_that_also_fail_in_the_baseline_are_not_counted(self):
         self.assertEqual((0, ("recovered", None, 2)), self.outcomes(
             "result = works(key); [works(12345) for _ in range(5)]; sys.exit(not result)", [THROTTLING]))
 
     def test_lost_session_key_does_not_depend_on_a_guess(self):
-        self.outcomes("works(key) or connect(); " + NEVER_RECOVERS, [OUTAGE])
-        self.assertEqual([("no-recovery", None)], [(each["cause"], each.get("guess")) for each in self.findings])
+        self.assertEqual((1, ("stuck", "no-recovery", 1), ("stuck", "no-recovery", 1)),
+                         self.outcomes(KEEPS_ITS_KEY, [OUTAGE]))
+        self.assertEqual([("no-recovery", None, "")],
+                         [(each["cause"], each.get("guess"), each["example"]) for each in self.findings])
+        self.assertIn("C_CloseAllSessions", self.findings[0]["advice"])
 
     def test_varying_number_of_operations_is_not_an_ignored_error(self):
         counter = self.shared_file("counter")
@@ -128,7 +138,7 @@ class ApplicationTest(DrillCase):
 
     def test_report_names_the_process_and_repeats_the_options(self):
         text = " ".join(self.run_application(NEVER_RECOVERS, "--only", OUTAGE, "--output", "text").stdout.split())
-        self.assertRegex(text, r"python3\S* never worked again\. Its last 9 calls failed, and the last error was "
+        self.assertRegex(text, r"python3\S* didn't work again\. After the fault, 9 of its calls failed: "
                                r"CKR_USER_NOT_LOGGED_IN.*the guess PKCS11_LOGIN_AFTER_OUTAGE")
         result = self.run_application(RECOVERS, "--only", OUTAGE, "--allow-failed-requests")
         self.assertIn(f"drill --allow-failed-requests --only {OUTAGE} --", result.data["trials"][0]["repeat"])

@@ -6,160 +6,82 @@
 #include "lab/drill/checks.h"
 
 #include "base/array.h"
-#include "base/files.h"
 
-#include <stdlib.h>
 #include <string.h>
 
-#define EVENTS_MAX ((size_t)1024 << 20)
 /* A process hasn't recovered if it ends with this many failed calls after the fault has ended. */
 #define FAILURES_MIN 3
-/*
- * When a process exits because of an error, each of its other threads can fail too. Failures in
- * different threads therefore don't count against a failed command unless there are this many.
- */
-#define THREADS_MAX 20
-#define NOT_LOGGED_IN "CKR_USER_NOT_LOGGED_IN"
 
-enum event_column { EVENT, PROCESS, THREAD, PROGRAM, TEXT, COLUMNS };
-
-/* The calls of one process that have failed since it last completed an operation or a change. */
-struct streak {
+struct caller {
 	long process;
-	const char *program, *error;
-	unsigned count;
-	long threads[THREADS_MAX]; /* The thread of each of the first failed calls. */
+	const char *program;
+	enum trial_library library;
+	unsigned n_completed;
+	/* The calls that have failed since the process last completed an operation or a change. */
+	struct tallies failures;
 };
 
 struct event_log {
 	struct pool *pool;
-	struct bytes text; /* The strings in 'streaks' point into this buffer. */
 	struct work_done work;
 	struct drill_names untested;
-	struct streak *streaks;
-	size_t n_streaks;
-	unsigned n_completed_before_fault;
-	long faulted_process; /* The process that received the fault, or 0. */
-	long faulted_thread;  /* The thread that received the fault, until its call has failed. */
+	enum trial_library library; /* The library that was opened last. */
+	bool met_login_guess;
+	long faulted_process;  /* The process that received the fault, or 0. */
+	long faulted_thread;   /* The thread that received the fault, until its call has failed. */
+	bool has_worked_again; /* True if that process completed an operation after the fault. */
 };
 
-static struct tally *find_tally(const struct work_done *work, const char *kind)
+static struct caller *find_caller(const struct work_done *work, long process)
 {
-	for (size_t i = 0; i < work->n_kinds; i++) {
-		if (strcmp(work->completed[i].kind, kind) == 0)
-			return &work->completed[i];
+	for (size_t i = work->n_callers; i-- > 0;) {
+		if (work->callers[i].process == process)
+			return &work->callers[i];
 	}
 	return NULL;
 }
 
-static unsigned count_completed(const struct work_done *work, const char *kind)
+static void add_event(void *context, const struct event *event)
 {
-	const struct tally *tally = find_tally(work, kind);
+	struct event_log *log = context;
+	struct caller *caller = find_caller(&log->work, event->process);
 
-	return tally ? tally->count : 0;
-}
-
-static void add_completed(struct event_log *log, const char *kind)
-{
-	struct tally *tally = find_tally(&log->work, kind);
-
-	if (!tally) {
-		tally = POOL_ADD(log->pool, log->work.completed, log->work.n_kinds);
-		*tally = (struct tally){pool_text(log->pool, kind), 0};
+	if (!caller) {
+		caller = POOL_ADD(log->pool, log->work.callers, log->work.n_callers);
+		*caller = (struct caller){event->process, pool_text(log->pool, event->program)};
 	}
-	tally->count++;
-	log->work.n_completed++;
-}
-
-static void add_untested(struct event_log *log, const char *name)
-{
-	struct drill_names *names = &log->untested;
-
-	for (size_t i = 0; i < names->count; i++) {
-		if (strcmp(names->items[i], name) == 0)
-			return;
-	}
-	*POOL_ADD(log->pool, names->items, names->count) = pool_text(log->pool, name);
-}
-
-static struct streak *find_streak(const struct event_log *log, long process)
-{
-	for (size_t i = log->n_streaks; i-- > 0;) {
-		if (log->streaks[i].process == process)
-			return &log->streaks[i];
-	}
-	return NULL;
-}
-
-static void end_streak(const struct event_log *log, long process)
-{
-	struct streak *streak = find_streak(log, process);
-
-	if (streak)
-		streak->count = 0;
-}
-
-static void add_failure(
-    struct event_log *log, long process, long thread, char *const columns[COLUMNS])
-{
-	struct streak *streak = find_streak(log, process);
-
-	if (!streak) {
-		streak = POOL_ADD(log->pool, log->streaks, log->n_streaks);
-		*streak = (struct streak){.process = process};
-	}
-	if (streak->count < THREADS_MAX)
-		streak->threads[streak->count] = thread;
-	streak->count++;
-	streak->program = columns[PROGRAM];
-	streak->error = columns[TEXT];
-}
-
-static void add_event(struct event_log *log, char *const columns[COLUMNS])
-{
-	const long process = strtol(columns[PROCESS], NULL, 10);
-	const long thread = strtol(columns[THREAD], NULL, 10);
-	const char event = columns[EVENT][0];
-
-	if (event == EVENT_FAULT) {
-		log->faulted_process = process;
-		log->faulted_thread = thread;
-		log->n_completed_before_fault = log->work.n_completed;
-		end_streak(log, process);
-	} else if (event == EVENT_COMPLETED) {
-		add_completed(log, columns[TEXT]);
-		end_streak(log, process);
-	} else if (event == EVENT_UNTESTED) {
-		add_untested(log, columns[TEXT]);
-	} else if (event == EVENT_FAILED && thread == log->faulted_thread) {
+	if (event->type == EVENT_FAULT) {
+		log->faulted_process = event->process;
+		log->faulted_thread = event->thread;
+		caller->failures = (struct tallies){.total = 0};
+	} else if (event->type == EVENT_COMPLETED) {
+		tallies_add(log->pool, &log->work.completed, event->text);
+		log->has_worked_again |= event->process == log->faulted_process;
+		caller->n_completed++;
+		caller->failures = (struct tallies){.total = 0};
+	} else if (event->type == EVENT_FAILED && event->thread == log->faulted_thread) {
 		log->faulted_thread = 0;
-	} else if (event == EVENT_FAILED) {
-		add_failure(log, process, thread, columns);
+	} else if (event->type == EVENT_FAILED) {
+		tallies_add(log->pool, &caller->failures, event->text);
+	} else if (event->type == EVENT_UNTESTED) {
+		drill_names_add(log->pool, &log->untested, event->text);
+	} else if (event->type == EVENT_LIBRARY) {
+		log->library = caller->library = event_library(event);
+	} else if (event->type == EVENT_LOGIN_GUESS) {
+		log->met_login_guess = true;
 	}
 }
 
-/* Reads the log of a run. The caller must free 'log->text', even if this function fails. */
 static int read_log(
     const struct setup *setup, size_t number, struct event_log *log, struct error *err)
 {
-	char path[PATH_MAX], *rest;
+	char path[PATH_MAX];
+	long offset = 0;
 	int rc;
 
-	*log = (struct event_log){.pool = setup->pool, .text = BYTES_INIT};
-	rc = file_read(trial_path(setup, number, TRIAL_EVENTS, path), EVENTS_MAX, &log->text, err);
-	rest = rc == 0 ? (char *)log->text.data : NULL;
-	while (rest) {
-		char *line = strsep(&rest, "\n"), *columns[COLUMNS];
-
-		for (enum event_column column = EVENT; column < COLUMNS; column++)
-			columns[column] = strsep(&line, "\t");
-		if (columns[TEXT])
-			add_event(log, columns);
-	}
-	for (size_t i = 0; i < log->n_streaks; i++) {
-		if (log->streaks[i].count > log->work.n_final_failures)
-			log->work.n_final_failures = log->streaks[i].count;
-	}
+	*log = (struct event_log){.pool = setup->pool};
+	rc = events_read(
+	    trial_path(setup, number, TRIAL_EVENTS, path), &offset, add_event, log, err);
 	return rc == 0 ? pool_check(setup->pool, err) : rc;
 }
 
@@ -175,122 +97,109 @@ int lapses_learn(struct setup *setup, struct drill *drill, struct error *err)
 		setup->work[run] = log.work;
 		if (run == 0)
 			*untested = log.untested;
-		bytes_done(&log.text);
 	}
 	for (size_t i = 0; i < drill->n_reads; i++) {
-		struct tally *tally = find_tally(&setup->work[0], drill->reads[i].kind);
-
-		if (tally)
-			tally->is_operation = drill->reads[i].is_operation;
+		if (drill->reads[i].is_operation)
+			drill_names_add(setup->pool, &setup->operations, drill->reads[i].kind);
 	}
 	array_sort(
 	    (void *)untested->items, untested->count, sizeof(*untested->items), compare_texts);
 	return rc;
 }
 
-/* Returns true if the process went on trying, as opposed to failing while it exited. */
-static bool kept_trying(const struct streak *streak)
+/*
+ * Returns true if the process ended with FAILURES_MIN more failed calls than any process in the
+ * baseline. The comparison excludes calls that always fail, such as a test suite's negative tests.
+ */
+static bool kept_failing(const struct setup *setup, const struct caller *caller)
 {
-	if (streak->count >= THREADS_MAX)
-		return true;
-	for (unsigned i = 0; i < streak->count; i++) {
-		unsigned n_in_thread = 0;
+	for (size_t run = 0; run < ARRAY_LENGTH(setup->work); run++) {
+		for (size_t i = 0; i < setup->work[run].n_callers; i++) {
+			if (caller->failures.total <
+			    setup->work[run].callers[i].failures.total + FAILURES_MIN)
+				return false;
+		}
+	}
+	return true;
+}
 
-		for (unsigned j = i; j < streak->count; j++)
-			n_in_thread += streak->threads[j] == streak->threads[i];
-		if (n_in_thread >= FAILURES_MIN)
+/* Returns true if, in the baseline, the program had further operations after the failed one. */
+static bool had_work_left(const struct setup *setup, const struct caller *caller)
+{
+	for (size_t i = 0; i < setup->work[0].n_callers; i++) {
+		const struct caller *normal = &setup->work[0].callers[i];
+
+		if (strcmp(normal->program, caller->program) == 0 &&
+		    normal->n_completed > caller->n_completed + 1)
 			return true;
 	}
 	return false;
 }
 
-/*
- * The comparison with the baseline excludes calls that always fail, such as a test suite's last
- * negative tests, and faults that arrive after all of the work is done.
- */
-static bool never_recovered(const struct setup *setup, const struct event_log *log,
-    const struct streak *streak, const struct drill_run *run)
+static void check_recovery(const struct setup *setup, const struct event_log *log,
+    struct caller *caller, struct drill_trial *trial)
 {
-	for (size_t i = 0; i < ARRAY_LENGTH(setup->work); i++) {
-		if (streak->count < setup->work[i].n_final_failures + FAILURES_MIN ||
-		    log->work.n_completed >= setup->work[i].n_completed)
-			return false;
-	}
-	return run->status == 0 || run->timed_out || kept_trying(streak);
-}
+	const unsigned n_completed = log->work.completed.total;
+	const bool is_failing = kept_failing(setup, caller);
+	struct drill_lapse *lapse = &trial->lapse;
 
-/*
- * Returns true if the command completed nothing after the fault, although much work was left. This
- * is how a service behaves if the thread that talks to the HSM has died.
- */
-static bool stopped_working(const struct setup *setup, const struct event_log *log)
-{
-	const unsigned n_completed = log->work.n_completed;
-
-	return n_completed == log->n_completed_before_fault &&
-	       n_completed + FAILURES_MIN < setup->work[0].n_completed &&
-	       n_completed + FAILURES_MIN < setup->work[1].n_completed;
+	if (is_failing && (trial->runs[0].status == 0 || trial->runs[0].timed_out) &&
+	    n_completed < setup->work[0].completed.total &&
+	    n_completed < setup->work[1].completed.total)
+		lapse->reason = REASON_NO_RECOVERY;
+	else if ((is_failing || !log->has_worked_again) && had_work_left(setup, caller))
+		lapse->is_recovery_untested = true;
+	else
+		return;
+	lapse->program = caller->program;
+	lapse->n_failed = caller->failures.total;
+	lapse->errors = tallies_describe_errors(setup->pool, &caller->failures);
 }
 
 /* Looks for a cryptographic operation that the command skipped, whichever request failed. */
-static struct drill_lapse find_skipped(const struct setup *setup, const struct work_done *work)
+static void check_skipped(
+    const struct setup *setup, const struct event_log *log, struct drill_trial *trial)
 {
-	for (size_t i = 0; i < setup->work[0].n_kinds; i++) {
-		const struct tally *expected = &setup->work[0].completed[i];
-		const unsigned n_completed = count_completed(work, expected->kind);
+	for (size_t i = 0; trial->runs[0].status == 0 && i < setup->operations.count; i++) {
+		const char *kind = setup->operations.items[i];
+		const unsigned n_completed = tallies_get(&log->work.completed, kind);
+		const unsigned n_expected = tallies_get(&setup->work[0].completed, kind);
 
 		/* A missing operation proves nothing if their number varies between runs. */
-		if (expected->is_operation && n_completed < expected->count &&
-		    expected->count == count_completed(&setup->work[1], expected->kind))
-			return (struct drill_lapse){.reason = REASON_IGNORED_ERROR,
-			    .skipped = expected->kind,
-			    .n_completed = n_completed,
-			    .n_expected = expected->count};
+		if (n_completed < n_expected &&
+		    n_expected == tallies_get(&setup->work[1].completed, kind)) {
+			trial->lapse.reason = REASON_IGNORED_ERROR;
+			trial->lapse.skipped = kind;
+			trial->lapse.n_completed = n_completed;
+			trial->lapse.n_expected = n_expected;
+			return;
+		}
 	}
-	return (struct drill_lapse){.reason = REASON_NONE};
-}
-
-static struct drill_lapse find_lapse(
-    const struct setup *setup, const struct event_log *log, const struct drill_trial *trial)
-{
-	const struct streak *streak = find_streak(log, log->faulted_process);
-	const struct drill_change *change = trial->change;
-	const bool *allows = setup->request->allows;
-
-	if (streak && never_recovered(setup, log, streak, trial->runs)) {
-		const bool lacks_login = change->is_operation &&
-					 trial->fault == TRIAL_UNREACHABLE &&
-					 strcmp(streak->error, NOT_LOGGED_IN) == 0;
-
-		/* A user who doubts the guess about the login also doubts that these calls fail. */
-		if (lacks_login || !allows[REASON_NO_RECOVERY])
-			return (struct drill_lapse){.reason = REASON_NO_RECOVERY,
-			    .program = pool_text(setup->pool, streak->program),
-			    .error = pool_text(setup->pool, streak->error),
-			    .n_failed = streak->count,
-			    .lacks_login = lacks_login};
-	}
-	if (trial->runs[0].status != 0)
-		return (struct drill_lapse){.reason = REASON_NONE};
-	if (change->is_operation && allows[REASON_IGNORED_ERROR] && stopped_working(setup, log))
-		return (struct drill_lapse){.reason = REASON_NO_RECOVERY};
-	return find_skipped(setup, &log->work);
 }
 
 int lapses_check(
     const struct setup *setup, size_t number, struct drill_trial *trial, struct error *err)
 {
+	const bool *allows = setup->request->allows;
+	struct drill_lapse *lapse = &trial->lapse;
 	struct event_log log;
-	int rc;
+	const int rc = read_log(setup, number, &log, err);
+	struct caller *caller = find_caller(&log.work, log.faulted_process);
 
+	trial->library = caller ? caller->library : log.library;
 	/* A second run has less work to do than the baseline, so the two can't be compared. */
-	if (!trial->change || trial->variant == VARIANT_RERUN)
-		return 0;
-	rc = read_log(setup, number, &log, err);
-	if (rc == 0 && log.faulted_process != 0)
-		trial->lapse = find_lapse(setup, &log, trial);
-	if (setup->request->allows[trial->lapse.reason])
-		trial->lapse.reason = REASON_NONE;
-	bytes_done(&log.text);
-	return rc;
+	if (rc != 0 || !caller || !trial->change || trial->variant == VARIANT_RERUN)
+		return rc;
+	if (caller->library != USES_NO_LIBRARY && trial->fault != TRIAL_KILLED)
+		check_recovery(setup, &log, caller, trial);
+	lapse->lacks_login =
+	    lapse->reason == REASON_NO_RECOVERY && log.met_login_guess && trial->guess < 0;
+	/* A user who doubts the guess about the login also doubts that these calls fail. */
+	if (!lapse->lacks_login && (lapse->reason == REASON_NONE || allows[lapse->reason]))
+		check_skipped(setup, &log, trial);
+	if (allows[lapse->reason]) {
+		lapse->reason = REASON_NONE;
+		lapse->lacks_login = false;
+	}
+	return pool_check(setup->pool, err);
 }

@@ -24,7 +24,7 @@
 #define IS_ON_ALL_HSMS "grep -q '\"full\"' list && ! grep -q inconsistent list"
 #define RETRY "for try in 1 2 3; do step && break\n[ $try != 3 ] || exit 1; sleep 1; done\n"
 
-/* These examples are for applications. The manual has complete programs in Python and Java. */
+/* These examples are for applications. */
 #define RECONNECT                                                                                  \
 	"def sign(data):\n"                                                                        \
 	"    global session, key\n"                                                                \
@@ -65,7 +65,26 @@
 	"        if (attempt == 3) throw e;\n"                                                     \
 	"    }\n"                                                                                  \
 	"}\n"
-#define SEE_GUIDE "The manual's page services.md has complete programs in Python and Java."
+#define RECONNECT_IN_PKCS11                                                                        \
+	"Call C_CloseAllSessions first, and then open a session, log in, and find your keys. "     \
+	"That works whether or not the login survived. If you can't change the code, restart the " \
+	"application when a health check that uses a key fails."
+
+static const struct {
+	const char *sentence, *example;
+} libraries[TRIAL_LIBRARIES] = {
+    [USES_NO_LIBRARY] = {"", ""},
+    [USES_JCE] = {"The JCE provider logs in again by itself.", RETRY_IN_JAVA},
+    [USES_OPENSSL] = {"The CloudHSM OpenSSL provider and engine log in again by themselves.", ""},
+    [USES_PKCS11] = {RECONNECT_IN_PKCS11, ""},
+    [USES_LIBP11] = {"This application uses libp11. Configure the CloudHSM OpenSSL provider or "
+		     "engine instead, because they log in again by themselves.",
+	""},
+    [USES_PYKCS11] = {RECONNECT_IN_PKCS11, RECONNECT},
+    [USES_SUNPKCS11] = {"This application uses SunPKCS11. Use the CloudHSM JCE provider instead, "
+			"or load the keystore again after an error.",
+	LOG_IN_WITH_SUNPKCS11},
+};
 
 #define IGNORED_ERROR "ignored-error", "The command reports success after it skips an operation"
 #define ALLOW_FAILED_REQUESTS                                                                      \
@@ -112,24 +131,35 @@ static const struct row {
 	    "fresh copy of that directory for each trial.",
 	    "state=./state\n"
 	    "mkdir -p \"$state\"\n"}},
+    {PROBLEM_TOKEN_LABEL, RESOURCE_OTHER,
+	{"guess", "The application relies on the label of the PKCS #11 token",
+	    "Select the token by its position in the slot list, or omit 'token=' from the PKCS #11 "
+	    "URI. If the application needs a label, use the one that C_GetTokenInfo returns on "
+	    "your "
+	    "real cluster.",
+	    ""}},
+    {PROBLEM_LIBRARY_GUESS, RESOURCE_OTHER,
+	{"guess", "The application relies on localhsm behavior that AWS might not share",
+	    "Change the application so that it works with both behaviors, or test it on a real "
+	    "cluster.",
+	    ""}},
     {PROBLEM_NO_LOGIN, RESOURCE_OTHER,
-	{"no-login", "The application doesn't log in again after a lost connection",
-	    "After an error, log in again, find your keys again, and "
-	    "retry. " SEE_GUIDE,
-	    RECONNECT, LOG_IN_WITH_SUNPKCS11}},
+	{"no-login", "The application stays down if an outage ends its login",
+	    "Reconnect after an error."}},
+    {PROBLEM_LOGIN_SURVIVES, RESOURCE_OTHER,
+	{"guess", "The application stays down if its login survives an outage",
+	    "Treat CKR_USER_ALREADY_LOGGED_IN as a successful login, and reconnect after an "
+	    "error."}},
     {PROBLEM_NO_RECOVERY, RESOURCE_OTHER,
 	{"no-recovery", "The application doesn't recover from a temporary failure",
-	    "After an error, don't reuse anything that you obtained before it. Find your token "
-	    "keys "
-	    "again, and create your session keys again, because an outage destroys them. In PKCS "
-	    "#11, open a new session and log in first. " SEE_GUIDE,
-	    RECONNECT, RETRY_IN_JAVA}},
+	    "After an error, find your token keys again, and create your session keys again, "
+	    "because an outage destroys them."}},
     {PROBLEM_IGNORED_CALL, RESOURCE_OTHER,
 	{IGNORED_ERROR,
 	    ALLOW_FAILED_REQUESTS
 	    "Otherwise, check the result of every call. Retry a failed operation, and exit with a "
-	    "nonzero status if it keeps failing. " SEE_GUIDE,
-	    RECONNECT, RETRY_IN_JAVA}},
+	    "nonzero status if it keeps failing.",
+	    ""}},
     {PROBLEM_IGNORED_COMMAND, RESOURCE_OTHER,
 	{IGNORED_ERROR,
 	    ALLOW_FAILED_REQUESTS
@@ -138,8 +168,7 @@ static const struct row {
     {PROBLEM_NO_CALL_RETRY, RESOURCE_OTHER,
 	{"no-retry", "The application has to be restarted after a temporary failure",
 	    "Retry the failed call in the application. Before you create a token key again, check "
-	    "whether it already exists. " SEE_GUIDE,
-	    RECONNECT, RETRY_IN_JAVA}},
+	    "whether it already exists."}},
     {PROBLEM_TIMEOUT, RESOURCE_OTHER,
 	{"endless", "The command doesn't finish",
 	    "Limit the number of attempts in every retry loop. If the script just needs more time "
@@ -284,11 +313,21 @@ const struct drill_advice *drill_advice(const struct drill_trial *trial)
 	return &rows[i].advice;
 }
 
-const char *drill_example(const struct drill_trial *trial)
+void drill_append_fix(const struct drill_trial *trial, struct bytes *out)
 {
 	const struct drill_advice *advice = drill_advice(trial);
 
-	return advice->java_example && trial->command && starts_with(trial->command, "java:")
-		   ? advice->java_example
-		   : advice->example;
+	bytes_append_text(out, advice->sentence);
+	if (!advice->example && trial->library != USES_NO_LIBRARY)
+		bytes_append_format(out, " %s", libraries[trial->library].sentence);
+}
+
+const char *drill_example(const struct drill_trial *trial)
+{
+	const char *example = drill_advice(trial)->example;
+
+	if (!example)
+		return libraries[trial->library].example;
+	/* The other examples call cloudhsm-cli, so they don't suit a process with a library. */
+	return trial->change && trial->library != USES_NO_LIBRARY ? "" : example;
 }

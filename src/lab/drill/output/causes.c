@@ -10,8 +10,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-static enum problem_kind cause_of_guess(int guess)
+static enum problem_kind cause_of_guess(const struct drill_trial *trial)
 {
+	const int guess = trial->guess;
+
+	if (guess == GUESS_PKCS11_LOGIN_AFTER_OUTAGE && trial->lapse.reason == REASON_NO_RECOVERY)
+		return PROBLEM_LOGIN_SURVIVES;
+	if (guess == GUESS_PKCS11_TOKEN_LABEL)
+		return PROBLEM_TOKEN_LABEL;
+	if (trial->library != USES_NO_LIBRARY && guess != GUESS_CLI_EXIT_STATUS)
+		return PROBLEM_LIBRARY_GUESS;
 	if (guess == GUESS_CLI_EXIT_STATUS)
 		return PROBLEM_EXIT_STATUS;
 	if (guess == GUESS_REFUSAL_TEXTS || guess == GUESS_API_MESSAGE ||
@@ -91,7 +99,7 @@ static enum problem_kind cause_of(const struct drill_trial *trial)
 	const bool is_worse = drill_severity(trial) > trial->original_severity;
 
 	if (trial->guess >= 0 && (is_worse || !trial->change))
-		return cause_of_guess(trial->guess);
+		return cause_of_guess(trial);
 	if (!trial->was_injected)
 		return PROBLEM_NOT_INJECTED;
 	if (trial->lapse.reason == REASON_NO_RECOVERY && trial->verdict != DRILL_LOST)
@@ -119,7 +127,8 @@ struct cause_key drill_cause(const struct drill_trial *trial)
 	struct cause_key key = {cause_of(trial), RESOURCE_OTHER, -1};
 	const struct drill_difference *duplicate = find_duplicate(trial);
 
-	if (key.cause == PROBLEM_GUESS || key.cause == PROBLEM_WORDING)
+	if (key.cause == PROBLEM_GUESS || key.cause == PROBLEM_WORDING ||
+	    key.cause == PROBLEM_LIBRARY_GUESS)
 		key.guess = trial->guess;
 	else if (key.cause == PROBLEM_DUPLICATE && duplicate)
 		key.resource = duplicate->resource;

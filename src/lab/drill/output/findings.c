@@ -18,6 +18,14 @@
 #define LAST_LINES 8
 #define LAST_BYTES 1000
 
+static const char *outage_effect(const struct drill_trial *trial)
+{
+	if (trial->library == USES_JCE || trial->library == USES_OPENSSL ||
+	    (trial->library != USES_NO_LIBRARY && trial->guess == GUESS_PKCS11_LOGIN_AFTER_OUTAGE))
+		return "destroyed the session keys. The library then logged in again by itself";
+	return "ended the login and destroyed the session keys";
+}
+
 static void say_fault(struct page *page, const struct drill_trial *trial)
 {
 	const struct drill_change *change = trial->change;
@@ -31,9 +39,8 @@ static void say_fault(struct page *page, const struct drill_trial *trial)
 		page_say(page, "The AWS endpoint was unreachable during the '%s' request.", kind);
 	else if (trial->fault == TRIAL_UNREACHABLE && change->is_operation)
 		page_say(page,
-		    "The whole cluster was unreachable during the '%s' request, which ended the "
-		    "login and destroyed the session keys.",
-		    kind);
+		    "The whole cluster was unreachable during the '%s' request, which %s.", kind,
+		    outage_effect(trial));
 	else if (trial->fault == TRIAL_UNREACHABLE && change->is_read)
 		page_say(page, "The whole cluster was unreachable during the '%s' request.", kind);
 	else if (trial->fault == TRIAL_UNREACHABLE)
@@ -153,20 +160,17 @@ static void say_lapse(struct page *page, const struct drill_trial *trial)
 {
 	const struct drill_lapse *lapse = &trial->lapse;
 
-	if (lapse->reason == REASON_NO_RECOVERY && lapse->n_failed == 0) {
-		page_say(
-		    page, "The fault ended, but the command never completed another operation. ");
-	} else if (lapse->reason == REASON_NO_RECOVERY) {
-		const char *period = strrchr(lapse->error, '.');
-
+	if (lapse->reason == REASON_NO_RECOVERY || lapse->is_recovery_untested) {
 		page_say(page, "The fault ended, but the process ");
 		page_quote(page, lapse->program);
-		page_say(page,
-		    " never worked again. Its last %u calls failed, and the last error was ",
-		    lapse->n_failed);
-		page_quote(page, lapse->error);
-		page_say(page, "%s", period && period[1] == '\0' ? " " : ". ");
-	} else if (lapse->reason == REASON_IGNORED_ERROR) {
+		page_say(page, " didn't work again. After the fault, %zu of its calls failed",
+		    (size_t)lapse->n_failed);
+		page_say(page, "%s", lapse->n_failed > 0 ? ": " : "");
+		page_say_visible(page, lapse->errors);
+		page_say(
+		    page, lapse->is_recovery_untested ? ". Its recovery wasn't tested. " : ". ");
+	}
+	if (lapse->reason == REASON_IGNORED_ERROR) {
 		page_say(page, "The command completed only %u of the baseline's %u '%s' %s. ",
 		    lapse->n_completed, lapse->n_expected, lapse->skipped,
 		    plural(lapse->n_expected, "operation", "operations"));
@@ -225,10 +229,9 @@ static void put_impact(struct page *page, const struct drill_trial *trial)
 		return;
 	if (trial->lapse.reason == REASON_NO_RECOVERY)
 		page_say(page,
-		    "In production, the application would be down until someone restarts it. "
-		    "The drill didn't rerun the command, because a restart hides this bug. If the "
-		    "application waits before it reconnects, make your test send requests for "
-		    "longer than that.");
+		    "The drill didn't rerun the command, because a restart hides this bug. To "
+		    "observe "
+		    "the recovery of a service that waits before it reconnects, use --request.");
 	else if (drill_has_damage(trial))
 		page_say(page, "The command caused damage: a resource was duplicated, deleted, or "
 			       "made inaccessible. Rerunning the command didn't undo the damage.");
@@ -246,7 +249,9 @@ static void put_login_guess(struct page *page)
 	page_say(page, "This result relies on the guess %s. ",
 	    guess_name(GUESS_PKCS11_LOGIN_AFTER_OUTAGE));
 	page_say_visible(page, guess_text(GUESS_PKCS11_LOGIN_AFTER_OUTAGE));
-	page_say(page, " To turn this finding off, add --allow-no-recovery.");
+	page_say(page, " When the drill repeated the trial with a library that logs in again by "
+		       "itself, the application didn't stay down. This result therefore fails the "
+		       "drill only with '--fail-on stuck'.");
 	page_fact(page, "Guess");
 }
 
@@ -263,11 +268,16 @@ static void put_facts(
 
 static void put_advice(struct page *page, const struct drill_trial *trial)
 {
-	const struct drill_advice *advice = drill_advice(trial);
+	const char *example = drill_example(trial);
+	struct bytes fix = BYTES_INIT;
 
-	page_say(page, "%s For example:", advice->sentence);
+	drill_append_fix(trial, &fix);
+	page_say(page, "%s%s", bytes_text(&fix), example[0] != '\0' ? " For example:" : "");
+	page->out->failed = page->out->failed || bytes_failed(&fix);
+	bytes_done(&fix);
 	page_fact(page, "Fix");
-	page_put_lines(page, drill_example(trial));
+	if (example[0] != '\0')
+		page_put_lines(page, example);
 }
 
 static void put_reproduction_command(

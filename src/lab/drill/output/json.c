@@ -28,6 +28,9 @@ JSON_ROW(put_difference, DIFFERENCE_COLUMNS, const struct drill_difference *diff
 	X(TEXT, "verdict", drill_verdict_name(trial->verdict))                                     \
 	IF(trial->lapse.reason != REASON_NONE, TEXT, "reason",                                     \
 	    drill_reason_name(trial->lapse.reason))                                                \
+	IF(trial->lapse.is_recovery_untested, BOOL, "recovery-tested", false)                      \
+	IF(trial->lapse.is_recovery_untested || trial->lapse.reason == REASON_NO_RECOVERY, NUMBER, \
+	    "failed-calls", trial->lapse.n_failed)                                                 \
 	IF(trial->verdict == DRILL_STUCK, BOOL, "harmed", drill_has_damage(trial))                 \
 	IF(trial->guess >= 0, TEXT, "guess", guess_name((enum guess_id)trial->guess))              \
 	IF(trial->guess >= 0, TEXT, "guess-text", guess_text((enum guess_id)trial->guess))         \
@@ -52,9 +55,9 @@ JSON_ROW(put_trial, TRIAL_COLUMNS, const struct drill_view *view, const struct d
 	X(BOOL, "fails", drill_severity(lead) >= view->fail_on)                                    \
 	IF(drill_named_guess(lead) >= 0, TEXT, "guess",                                            \
 	    guess_name((enum guess_id)drill_named_guess(lead)))                                    \
-	X(BOOL, "depends-on-guess", drill_depends_on_guess(view, lead))                            \
+	X(BOOL, "depends-on-guess", drill_depends_on_guess(view, lead) || lead->lapse.lacks_login) \
 	X(TEXT, "title", drill_advice(lead)->title)                                                \
-	X(TEXT, "advice", drill_advice(lead)->sentence)                                            \
+	X(APPENDED, "advice", drill_append_fix(lead, &text))                                       \
 	X(TEXT, "example", drill_example(lead))                                                    \
 	X(TEXTS, "trials",                                                                         \
 	    EACH_IF(                                                                               \

@@ -107,7 +107,8 @@ static void put_remaining_risk(struct page *page, const struct drill_view *view)
 {
 	struct bytes text = BYTES_INIT;
 
-	if (view->fail_on == DRILL_SILENT && drill_count(view->drill, DRILL_STUCK) > 0)
+	if (view->fail_on == DRILL_SILENT && drill_count(view->drill, DRILL_STUCK) > 0 &&
+	    !drill_has_warnings(view))
 		page_put(page, PAGE_PARAGRAPH,
 		    "In the trials that are marked 'stuck', the command and its rerun both failed, "
 		    "but caused no damage. To make the drill fail in such cases, add '--fail-on "
@@ -144,7 +145,7 @@ static void put_banner(struct page *page, const struct drill_view *view)
 	if (!drill_passes(view))
 		tone = PAGE_BAD;
 	else if (n_missed > 0 || n_findings > 0 || drill->n_trials == 0 || drill->obstacle ||
-		 drill->uncopied.count > 0)
+		 drill->uncopied.count > 0 || drill_has_warnings(view))
 		tone = PAGE_WARNING;
 	drill_append_summary(view, &text);
 	page_say(page, "%s", bytes_text(&text));

@@ -33,6 +33,8 @@ size_t drill_count(const struct drill *drill, enum drill_verdict verdict);
  * requests of the same type count as one request.
  */
 size_t drill_count_untested(const struct drill *drill);
+/* Returns true if the summary warns that a result depends on a guess, or that a test is missing. */
+bool drill_has_warnings(const struct drill_view *view);
 /* Appends a one-line summary of the overall result. */
 void drill_append_summary(const struct drill_view *view, struct bytes *out);
 void drill_append_command(const struct drill *drill, struct bytes *out);
@@ -58,8 +60,12 @@ enum problem_kind {
 	PROBLEM_ORDER,
 	/* The tested command relies on a guess that has no more specific problem type. */
 	PROBLEM_GUESS,
+	PROBLEM_TOKEN_LABEL,
+	PROBLEM_LIBRARY_GUESS, /* The equivalent of PROBLEM_GUESS for a library. */
 	PROBLEM_NOT_INJECTED,
 	PROBLEM_NO_LOGIN, /* A process never recovered, because it didn't log in again. */
+	/* A process never recovered, but only when the library logged in again by itself. */
+	PROBLEM_LOGIN_SURVIVES,
 	PROBLEM_NO_RECOVERY,
 	PROBLEM_TIMEOUT,
 	PROBLEM_PASSWORD,
@@ -118,12 +124,16 @@ size_t drill_problem_number(const struct problems *problems, const struct drill_
 struct drill_advice {
 	const char *cause; /* The name of the failure's cause in JSON output. */
 	const char *title;
-	const char *sentence, *example; /* The recommended fix, and an example of it. */
-	const char *java_example;       /* The example for a Java application, or NULL. */
+	const char *sentence; /* The recommended fix. */
+	/* An example for a shell script, or NULL if the fix depends on the application's library.
+	 */
+	const char *example;
 };
 /* Returns the static description of why a trial failed, and of the recommended fix. */
 const struct drill_advice *drill_advice(const struct drill_trial *trial);
-/* Returns the example of the recommended fix that suits the tested command. */
+/* Appends the recommended fix, including the advice for the library that the process loaded. */
+void drill_append_fix(const struct drill_trial *trial, struct bytes *out);
+/* Returns the example of the fix for the library that the process loaded, or "" if none suits. */
 const char *drill_example(const struct drill_trial *trial);
 
 /* grid.c */

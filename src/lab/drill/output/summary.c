@@ -3,6 +3,7 @@
  */
 #include "lab/drill/output/private.h"
 
+#include "base/guess.h"
 #include "base/plural.h"
 #include "base/quoted.h"
 
@@ -149,6 +150,52 @@ static void append_failure(const struct drill_view *view, struct bytes *out)
 	}
 }
 
+static size_t count_lacking_login(const struct drill *drill)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < drill->n_trials; i++)
+		count += drill->trials[i].lapse.lacks_login;
+	return count;
+}
+
+/* Returns the trial with the most failed calls among those that didn't test recovery, or NULL. */
+static const struct drill_trial *find_untested_recovery(const struct drill *drill)
+{
+	const struct drill_trial *found = NULL;
+
+	for (size_t i = 0; i < drill->n_trials; i++) {
+		const struct drill_trial *trial = &drill->trials[i];
+
+		if (trial->lapse.is_recovery_untested &&
+		    (!found || trial->lapse.n_failed > found->lapse.n_failed))
+			found = trial;
+	}
+	return found;
+}
+
+bool drill_has_warnings(const struct drill_view *view)
+{
+	return count_lacking_login(view->drill) > 0 || find_untested_recovery(view->drill);
+}
+
+static void append_warnings(const struct drill_view *view, struct bytes *out)
+{
+	const struct drill_trial *untested = find_untested_recovery(view->drill);
+
+	if (count_lacking_login(view->drill) > 0)
+		bytes_append_format(out,
+		    " The application stays down only if an outage ends its login, which is the "
+		    "guess %s.",
+		    guess_name(GUESS_PKCS11_LOGIN_AFTER_OUTAGE));
+	if (untested)
+		bytes_append_format(out,
+		    " Recovery wasn't tested, because the command ended before a process worked "
+		    "again. In the trial %s, %zu %s failed after the fault. To test whether a "
+		    "service recovers, use --request.",
+		    untested->name, COUNTED((size_t)untested->lapse.n_failed, "call"));
+}
+
 static void append_success(const struct drill_view *view, struct bytes *out)
 {
 	const struct drill *drill = view->drill;
@@ -161,6 +208,8 @@ static void append_success(const struct drill_view *view, struct bytes *out)
 		    view->fail_on == DRILL_VERDICTS ? "finished" : "passed with problems",
 		    DRILL_SILENT, out);
 		bytes_append_format(out, " (stuck trials: %zu).", n_stuck);
+	} else if (drill_has_warnings(view)) {
+		bytes_append_format(out, "Drill %s with a warning.", result);
 	} else if (n_stuck > 0) {
 		bytes_append_format(out,
 		    "Drill %s: the command produced no wrong results, but it got stuck in %zu of "
@@ -183,6 +232,7 @@ void drill_append_summary(const struct drill_view *view, struct bytes *out)
 		append_success(view, out);
 	else
 		append_failure(view, out);
+	append_warnings(view, out);
 }
 
 void drill_append_command(const struct drill *drill, struct bytes *out)
