@@ -276,6 +276,7 @@ struct fan_out {
 	 * "key-delete". 'subject' is the affected username or key label, or NULL.
 	 */
 	const char *kind, *subject;
+	uint64_t deleted_key; /* The reference of the key that the request deletes, or 0. */
 	/*
 	 * An optional callback that runs once inside the transaction, before 'each' is called for
 	 * the first HSM. The connection's list of HSMs is up to date at that point.
