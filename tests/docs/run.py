@@ -33,6 +33,10 @@ HOME_OF_THE_PAGE = "/home/you"
 LIBRARY_VARIABLES = ("LOCALHSM_TEST_PKCS11", "LOCALHSM_TEST_ENGINE", "LOCALHSM_TEST_PROVIDER")
 # Matches the installed paths of scripts and examples, which the test replaces with paths in the source tree.
 SHARED_FILE = re.compile(r"/usr/share/localhsm/([\w.-]+)")
+# These pages reach the AWS CLI only through the runbook or 'collect', which call it many times. Each call takes most of
+# a second, and docs/runbook.md tests both scripts with it, so these pages use the substitute that 'localhsm run'
+# supplies on a host without the AWS CLI. With LOCALHSM_TEST_FULL_SIZE=1, they use the AWS CLI too.
+WITHOUT_AWS_CLI = {"README.md", "docs/check.md", "docs/migrating.md", "docs/twin.md", "docs/verify.md"}
 
 
 def in_the_tree(match):
@@ -66,7 +70,7 @@ def openssl_directories(top):
     return variables
 
 
-def run(shell, text):
+def run(shell, text, substitutes_aws=False):
     """Runs the script 'text'. Returns a dict from command number to (exit status, output), and any later output."""
     # Ignore cleanup errors, because a process that the page started may still be writing to the directory.
     with tempfile.TemporaryDirectory(prefix="localhsm-page-", ignore_cleanup_errors=True) as top:
@@ -77,6 +81,8 @@ def run(shell, text):
         for program in lab.built("LOCALHSM_TEST_PROGRAMS", "{}"):
             shutil.copy2(program, programs)
         shutil.copy2(unavailable.NEED_PACKAGE, programs)
+        if substitutes_aws:
+            shutil.copy2(os.path.join(markdown.ROOT, "tests", "lib", "bin", "aws"), programs)
         # `localhsm run` looks for the libraries next to the programs, as in an installation.
         os.mkdir(os.path.join(top, "lib"))
         for library in filter(None, map(os.environ.get, LIBRARY_VARIABLES)):
@@ -198,7 +204,8 @@ def check(shell, blocks, faults, prologue=""):
         print(f"{shell} is not installed")
         return SKIPPED
     if not faults and blocks:
-        faults = list(faults_of(blocks, *run(shell, prologue + script(blocks))))
+        substitutes_aws = blocks[-1].page in WITHOUT_AWS_CLI and os.environ.get("LOCALHSM_TEST_FULL_SIZE") != "1"
+        faults = list(faults_of(blocks, *run(shell, prologue + script(blocks), substitutes_aws)))
     for fault in faults:
         print(fault)
     print(f"{len(blocks)} blocks run by {shell}, {len(faults)} fault(s)")
