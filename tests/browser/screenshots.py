@@ -1,7 +1,7 @@
 """Takes screenshots of the status page for an empty, a small, and a full estate.
 
-It also captures a drill's report, and the reports of a migration at a width of 500 pixels. The manual uses three of the
-pictures: full-top.png (as docs/status.png), drill.png, and migration.png.
+It also captures a drill's report, a cloudhsm-cli session, and the reports of a migration at a width of 500 pixels. The
+manual uses four of the pictures: full-top.png (as docs/status.png), drill.png, migration.png, and session.png.
 
 usage: screenshots.py DIRECTORY [KEYS]
 """
@@ -14,6 +14,7 @@ import sys
 import lab
 from chromium import Chromium
 from estates import begin_joining, hsms_of, make_keys, name, open_unfolded, serve, set_fault, write_documents
+from session_picture import write_session_page
 
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, os.pardir)
 
@@ -68,6 +69,13 @@ def capture_drill(place, browser, directory):
     browser.screenshot(os.path.join(directory, "drill.png"), "#problem-1")
 
 
+def capture_session(place, browser, directory):
+    """Saves session.png, which shows the README's interactive session."""
+    browser.emulate(790)
+    browser.open("file://" + write_session_page(lab.Estate(place, "session")))
+    browser.screenshot(os.path.join(directory, "session.png"))
+
+
 def show_default_directory(browser, estate):
     """Replaces the estate's temporary path on the page with the path that a reader of the manual would see."""
     browser.value(f"[...document.querySelectorAll('code')].find(code => code.textContent == {json.dumps(estate.home)})"
@@ -92,6 +100,7 @@ def main(directory, keys="60"):
     with lab.Lab() as place, contextlib.closing(Chromium()) as browser:
         capture_status(place, browser, directory, int(keys))
         capture_drill(place, browser, directory)
+        capture_session(place, browser, directory)
         estate = lab.Estate(place, "migration")
         estate.up("source")
         estate.make_users("alice")

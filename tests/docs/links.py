@@ -23,10 +23,10 @@ MARKUP = re.compile(r"<!--.*?-->|</?a\b[^>]*>", re.DOTALL)
 MAN_PAGE = re.compile(r"\b((?:localhsm|cloudhsm-cli|configure-cli)[a-z0-9-]*)\(([157])\)")
 MAN_COMMAND = re.compile(r"`man (cloudhsm-cli[a-z0-9-]*)`")
 MAN_LINK = re.compile(r"\[[^\[\]]*\]\((?:docs/)?man/[^)\s]+\)")
-SCREEN = 40, 80
-# The README's first screen must contain these commands, which install localhsm, create a cluster and a key, and run the
-# demo and the tests.
-START = ("scripts/package --install", "localhsm up", "cloudhsm-cli key generate", "scripts/demo", "scripts/test")
+# The lines and columns of the README's first screen. The picture fills the rest of that screen.
+SCREEN = 20, 80
+# The first screen must name cloudhsm-cli, show a session, and have the commands that run the demo and the tests.
+START = ("`cloudhsm-cli`", "(docs/session.png)", "sh scripts/demo", "sh scripts/test")
 # Word limit for README.md and docs/*.md, excluding code blocks and comments. Details belong in the man pages.
 MOST_WORDS = 29000
 

@@ -5,8 +5,12 @@ checks that the README's key is still usable.
 Prose before the first block is skipped, because the reader hasn't installed the programs yet. The test uses zsh, and a
 home directory in which an earlier estate was destroyed. The tests of the other pages run the README's first block in an
 empty home directory.
+
+It also checks the README's figures against the lists that the tests behind those figures run.
 """
 
+import glob
+import re
 import sys
 
 import markdown
@@ -33,9 +37,25 @@ def commands():
     return blocks, prose
 
 
+def count_commands(path):
+    return len(re.findall(r"(?m)^[^#\n]", markdown.read(path)))
+
+
+def figure_faults():
+    examples = (" ".join(markdown.read(path).replace("#", "").split())
+                for path in glob.glob(f"{markdown.ROOT}/scripts/runbooks/*.sh"))
+    same, different = count_commands("tests/aws/same.txt"), count_commands("tests/aws/different.txt")
+    wrap_table = markdown.read("tests/interop/README.md").split("begin wrap.py")[1].split("end wrap.py")[0]
+    mechanisms = set(re.findall(r"(?m)^\| ([a-z][\w-]+) \|", wrap_table))
+    figures = (f"run {sum('The example is based on' in text for text in examples)} [procedures]",
+               f"in {same} of {same + different} tested command lines", f"All {len(mechanisms)} key wrapping")
+    return [f"{README} must say '{words}'" for words in figures if words not in markdown.read(README)]
+
+
 def main():
     blocks, prose = commands()
     faults = run.markup_faults(README, BLOCKS_NOT_RUN) + ([] if prose else ["no command was found in the prose"])
+    faults += figure_faults()
     earlier = markdown.Block.of(README, "before", "sh", EARLIER_SESSION)
     return run.check("zsh", [earlier, *sorted(blocks + prose, key=lambda block: block.number)], faults)
 

@@ -19,6 +19,27 @@ class Timeout(AssertionError):
     pass
 
 
+def displayed(text):
+    """Returns one line of output as the screen shows it, after the cursor movements in it."""
+    row, column = [], 0
+    for match in re.finditer(r"\x1b\[(\d*)([A-Za-z])|(.)", text, re.S):
+        count, move, character = int(match[1] or 1), match[2], match[3]
+        if move == "G":
+            column = count - 1
+        elif move == "C":
+            column += count
+        elif move == "D" or character == "\b":
+            column -= count if move else 1
+        elif move == "K":
+            del row[column:]
+        elif character == "\r":
+            column = 0
+        elif character and character >= " ":
+            row[column:column + 1] = character
+            column += 1
+    return "".join(row)
+
+
 class Terminal:
     """Runs one program on a terminal of its own; a context manager that ends it."""
 
@@ -103,24 +124,7 @@ class Terminal:
 
     def last_line(self):
         """The line under the cursor as a person sees it, cursor movements carried out."""
-        row, column = [], 0
-        text = self.everything.rsplit("\n", 1)[-1]
-        for match in re.finditer(r"\x1b\[(\d*)([A-Za-z])|(.)", text, re.S):
-            count, move, character = int(match[1] or 1), match[2], match[3]
-            if move == "G":
-                column = count - 1
-            elif move == "C":
-                column += count
-            elif move == "D" or character == "\b":
-                column -= count if move else 1
-            elif move == "K":
-                del row[column:]
-            elif character == "\r":
-                column = 0
-            elif character and character >= " ":
-                row[column:column + 1] = character
-                column += 1
-        return "".join(row)
+        return displayed(self.everything.rsplit("\n", 1)[-1])
 
     def expect_line(self, pattern, seconds=TIMEOUT):
         """Waits until the line under the cursor ends with a pattern."""
