@@ -1,4 +1,4 @@
-# Turns the output of `gcovr --json-summary` into the Markdown table of coverage in tests/README.md.
+# Turns the output of `gcovr --json-summary` into a Markdown table of the coverage by directory.
 
 # Each directory in src and libraries has its own row.
 def directory: .filename | capture("^(?<name>(src/|libraries/)?[^/]+)").name;
