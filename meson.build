@@ -125,8 +125,8 @@ subdir('commands')
 programs = []
 foreach name : program_names
   programs += executable(name, mains[name], c_args: version + ['-DPROGRAM=' + name.underscorify()],
-    objects: wiping_allocator, link_with: [tables[name], cli] + engine, dependencies: portable['crypto'],
-    kwargs: portable['program'], install: true)
+    link_with: [tables[name], cli] + engine, dependencies: portable['crypto'], kwargs: portable['program'],
+    install: true)
 endforeach
 
 p11_kit = dependency('p11-kit-1', required: get_option('tests') == 'true')

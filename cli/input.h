@@ -45,8 +45,8 @@ struct input {
 	/* Appends a command to the history file, for later sessions. */
 	void (*save)(struct input *input, const char *line);
 	/*
-	 * Wipes buffered copies of earlier lines, because they may contain a secret. Returns false
-	 * if memory ran out, in which case no more lines can be read.
+	 * Discards buffered copies of earlier lines, because they may contain a secret. Returns
+	 * false if memory ran out, in which case no more lines can be read.
 	 */
 	bool (*forget)(struct input *input);
 	void (*free)(struct input *input);

@@ -64,9 +64,6 @@ sources = files(
   'style/lines/visit.c',
 )
 cli = static_library('cli', sources, dependencies: libedit, kwargs: layer)
-# Each program links this object directly, so that libedit can bind to its symbols.
-wiping_allocator = static_library('wiping-allocator', 'edit/allocator.c', dependencies: libedit,
-  kwargs: layer).extract_all_objects(recursive: false)
 
 # Skip 'configure', because shells would apply its completion to every ./configure script.
 completed = []

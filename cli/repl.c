@@ -197,7 +197,7 @@ static bool remember(struct shell *shell, const struct secret *command, const st
 	if (!may_save || bytes_failed(entry))
 		bytes_wipe(entry);
 	secret_done(&line);
-	/* If words were left out, they may be a password, so wipe the editor's copies too. */
+	/* If words were left out, they may be a password, so discard the editor's copies too. */
 	return is_whole || forget(shell);
 }
 

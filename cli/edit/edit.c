@@ -1,7 +1,4 @@
-/*
- * Reads lines from a terminal with libedit. After a line that may contain a password, libedit's
- * memory is wiped.
- */
+/* Reads lines from a terminal with libedit. */
 #include "cli/edit/editor.h"
 
 #include "base/utf8.h"
@@ -24,13 +21,6 @@
 
 #define CTRL_V L'\026'
 #define CTRL_X L'\030'
-
-static _Thread_local bool is_wiping;
-
-bool edit_is_wiping(void)
-{
-	return is_wiping;
-}
 
 struct edit *edit_of(EditLine *el)
 {
@@ -308,9 +298,7 @@ static enum input_result edit_read(
 	 */
 	el_set(edit->el, EL_PREP_TERM, 1);
 	is_typed_ahead = keyboard_resume(&edit->keyboard);
-	is_wiping = true;
 	result = edit_line(edit, line);
-	is_wiping = false;
 	if (result == INPUT_LINE && is_typed_ahead && line->len == TERMINAL_LINE_MAX) {
 		input->exceeded = TERMINAL_LINE_MAX - 1;
 		return INPUT_TOO_LONG;
@@ -346,14 +334,11 @@ static void edit_save(struct input *input, const char *line)
 		history_save(path, line);
 }
 
-/* Destroys the libedit instance and wipes its memory, which contains copies of the input line. */
 static void end_editing(struct edit *edit)
 {
 	/* Turn off edit mode first, or el_end() would discard input that was typed ahead. */
 	el_set(edit->el, EL_EDITMODE, 0);
-	is_wiping = true;
 	el_end(edit->el);
-	is_wiping = false;
 	tcsetattr(STDIN_FILENO, TCSADRAIN, &edit->terminal);
 	edit->el = NULL;
 	secret_done(&edit->killed);
@@ -395,7 +380,8 @@ static bool begin_editing(struct edit *edit)
 }
 
 /*
- * Destroys and re-creates the libedit instance, so that no copy of the last line stays in memory.
+ * Destroys and re-creates the libedit instance, so that no editing command can recall the last
+ * line. libedit frees its copies of the line without wiping them.
  */
 static bool edit_forget(struct input *input)
 {

@@ -67,8 +67,6 @@ typedef unsigned char edit_command_fn(EditLine *el, int character);
 /* Returns the editor state that is attached to the libedit handle. */
 struct edit *edit_of(EditLine *el);
 bool edit_is_vi(EditLine *el);
-/* Returns true while libedit may free a copy of the input line. See allocator.c. */
-bool edit_is_wiping(void);
 /* Moves the terminal's cursor to the start of the row below the line that is being edited. */
 void edit_leave_line(const struct edit *edit);
 /* Returns the number of terminal columns that UTF-8 text occupies. */
