@@ -95,7 +95,10 @@ struct kms_key {
 	int64_t created, deletion;
 	uint64_t rotation_days; /* Rotation period, or 0 if automatic rotation is off. */
 	int64_t next_rotation;
-	/* Start and end of the on-demand rotation that is in progress, or 0 if there is none. */
+	/*
+	 * Start and end of the on-demand rotation that is in progress, or 0 if there is none. If
+	 * only the start is set, the rotation is complete, but strict mode delays showing it.
+	 */
 	int64_t on_demand_start, on_demand_end;
 	char *description; /* NULL if the description is empty. */
 	/* SubjectPublicKeyInfo of a key pair. It is empty for secret keys. */

@@ -164,16 +164,13 @@ int kms_move_primary(struct store *store, struct kms_key *primary, const char *r
     int64_t duration, struct error *err)
 {
 	struct kms_key replica = {.public_key = BYTES_INIT};
-	char arn[KMS_ARN_SIZE];
 	bool found = false;
 	int rc = kms_key_get(store, region, primary->id, &replica, &found, err);
 
 	if (rc == 0 && (!found || !replica.is_replica)) {
-		kms_arn(primary, arn);
-		error_raisef(err, ERR_API_NOT_FOUND,
-		    "%s has no replica key in %s. DescribeKey lists its replica keys.", arn,
-		    region);
-		rc = kms_apply_exception_guess(err);
+		rc = error_raise_known(err, ERR_API_INVALID_REQUEST,
+		    "%s does not have a replica key in the specified Region.", primary->id);
+		error_advise(err, "DescribeKey lists the key's replicas.");
 	}
 	if (rc == 0)
 		rc = kms_check_state(&replica, KMS_USE, err);

@@ -118,7 +118,9 @@ class ReplicaTest(RegionsTest):
         self.refused("KMSInvalidStateException", f"{arn(key, WEST)} is not a multi-Region primary key.",
                      self.west.update_primary_region, KeyId=key, PrimaryRegion=WEST)
         self.refused(UNSUPPORTED, "is not a multi-region key.", replicate, KeyId=self.make()[0], ReplicaRegion=TOKYO)
-        self.refused("NotFoundException", f"no replica key in {TOKYO}", move, KeyId=key, PrimaryRegion=TOKYO)
+        # The source is update_primary_region_non_primary_key_rejected, in AWS's aws-emulator-evaluation-suite.
+        self.refused("ValidationException", f"{key} does not have a replica key in the specified Region.", move,
+                     KeyId=arn(key, HOME), PrimaryRegion=TOKYO)
         self.west.disable_key(KeyId=key)
         self.refused("DisabledException", arn(key, WEST), move, KeyId=key, PrimaryRegion=WEST)
         self.kms.disable_key(KeyId=key)
@@ -306,6 +308,30 @@ class ImportTest(RegionsTest):
             self.pass_time("1m")
             self.assertEqual(old if is_deleted else new, self.describe(key)["CurrentKeyMaterialId"])
             self.assertNotIn("OnDemandRotationStartDate", self.call("GetKeyRotationStatus", KeyId=key))
+
+    def test_strict_mode_shows_a_rotation_in_progress_without_lag(self):
+        """The source is e2e_key_rotation_and_decrypt_old_ciphertext, in AWS's aws-emulator-evaluation-suite."""
+        def observe(key, region):
+            current = self.describe(key, region)["CurrentKeyMaterialId"]
+            blob = self.call("Encrypt", region, KeyId=key, Plaintext="dGV4dA==")["CiphertextBlob"]
+            self.assertEqual(current, self.call("Decrypt", region, CiphertextBlob=blob)["KeyMaterialId"])
+            listed = self.call("ListKeyRotations", region, KeyId=key, IncludeKeyMaterial="ALL_KEY_MATERIAL")
+            return (current, "OnDemandRotationStartDate" in self.call("GetKeyRotationStatus", region, KeyId=key),
+                    [(each["KeyMaterialState"], "RotationDate" in each) for each in listed["Rotations"]])
+
+        generated, imported = self.replicated(WEST), self.replicated(Origin="EXTERNAL")
+        self.bring(imported, HOME, os.urandom(32))
+        self.bring(imported, HOME, os.urandom(32), ImportType="NEW_KEY_MATERIAL")
+        self.estate.lab_command("set", "strict", "on")
+        self.addCleanup(self.estate.lab_command, "set", "strict", "off")
+        for key, region in (generated, WEST), (imported, HOME):
+            old, _, materials = observe(key, region)
+            self.call("RotateKeyOnDemand", KeyId=key)
+            self.assertEqual((old, True, materials), observe(key, region))
+            self.pass_time("10s")
+            new, *rest = observe(key, region)
+            self.assertNotEqual(old, new)
+            self.assertEqual([False, [("NON_CURRENT", False), ("CURRENT", True)]], rest)
 
     def test_rotation_requires_the_new_material_in_every_region(self):
         key, first, second = self.replicated(Origin="EXTERNAL"), os.urandom(32), os.urandom(32)

@@ -91,6 +91,19 @@ class ErrorsTest(EndpointTest):
         self.refused("ValidationException", "invalid characters", self.kms.create_alias, AliasName="alias/a:b",
                      TargetKeyId=self.aes)
 
+    def test_on_demand_rotation_conflicts_with_an_imminent_automatic_rotation(self):
+        """The source is the description of ConflictException under RotateKeyOnDemand in the KMS API Reference."""
+        key, _ = self.make()
+        self.call("EnableKeyRotation", KeyId=key, RotationPeriodInDays=90)
+        self.pass_time(f"{90 * 24 * 60 - 22}m")
+        self.call("RotateKeyOnDemand", KeyId=key)
+        self.pass_time("2m")
+        self.refused("ConflictException", "20 minutes", self.call, operation="RotateKeyOnDemand", KeyId=key)
+        self.pass_time("20m")
+        self.call("RotateKeyOnDemand", KeyId=key)
+        self.assertEqual(["ON_DEMAND", "AUTOMATIC", "ON_DEMAND"],
+                         [each["RotationType"] for each in self.call("ListKeyRotations", KeyId=key)["Rotations"]])
+
     def test_on_demand_rotation_limit(self):
         key, arn = self.make()
         for _ in range(25):

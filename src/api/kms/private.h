@@ -79,6 +79,12 @@ enum hash_function kms_mac_hash(enum kms_spec spec);
 MUST_CHECK int kms_generate(struct store *store, enum kms_spec spec, struct secret *material,
     struct bytes *public_key, struct error *err);
 
+/*
+ * Shows a rotation that strict mode completed without lag as still in progress for a few seconds
+ * (rotation.c). This changes only the copy in 'key', which the caller must not store.
+ */
+MUST_CHECK int kms_delay_rotation(struct store *store, struct kms_key *key, struct error *err);
+
 /* Key lookup and transactions (find.c). */
 
 /* Looks up a KMS key in the request's Region. See kms_key_find() for details. */

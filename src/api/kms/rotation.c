@@ -7,12 +7,15 @@
 #include "base/error.h"
 #include "base/guess.h"
 #include "base/leniency.h"
+#include "base/time.h"
 #include "localhsm/estate.h"
 
 #include <string.h>
 
 #define PERIOD_DEFAULT 365
 #define ON_DEMAND_MAX 25
+#define CONFLICT_MINUTES 20
+#define STRICT_DELAY (10 * USEC_PER_SEC)
 
 static const struct api_shape period = {.type = JSON_NUMBER, .min = 90, .max = 2560};
 static const struct api_member key_members[] = {{"KeyId", &kms_key_name, true}};
@@ -96,6 +99,30 @@ static int disable_rotation(struct estate *estate, const struct json *input,
 }
 
 /*
+ * A script on AWS can wait for OnDemandRotationStartDate to appear, and then for the new material.
+ * The rotation isn't stored as pending, because localhsm 0.5.0 would drop it in a shared estate.
+ */
+int kms_delay_rotation(struct store *store, struct kms_key *key, struct error *err)
+{
+	const int64_t end = key->on_demand_start + STRICT_DELAY;
+	struct kms_material *materials = NULL;
+	size_t count = 0;
+	int rc;
+
+	if (key->on_demand_start == 0 || key->on_demand_end != 0 ||
+	    end <= store_monotonic_now(store))
+		return 0;
+	key->on_demand_end = end;
+	rc = kms_material_list(store, key, &materials, &count, err);
+	for (size_t i = 1; rc == 0 && i < count; i++) {
+		if (strcmp(materials[i].id, key->material) == 0)
+			memcpy(key->material, materials[i - 1].id, sizeof(key->material));
+	}
+	kms_materials_free(materials, count);
+	return rc;
+}
+
+/*
  * Checks that GetKeyRotationStatus can be called on the key. The operation accepts asymmetric keys
  * that KMS generated, even though they can't be rotated.
  */
@@ -159,6 +186,18 @@ static int check_count(struct store *store, const struct kms_key *key, struct er
 	return rc;
 }
 
+/* Follows the description of ConflictException in the KMS API Reference. */
+static int check_schedule(struct store *store, const struct kms_key *key, struct error *err)
+{
+	if (key->next_rotation == 0 ||
+	    key->next_rotation - store_monotonic_now(store) > USEC_PER_SEC * 60 * CONFLICT_MINUTES)
+		return 0;
+	return error_raisef(err, ERR_KMS_CONFLICT,
+	    "An automatic rotation of this key is scheduled to begin within the next %d minutes. "
+	    "Try again after that rotation.",
+	    CONFLICT_MINUTES);
+}
+
 /* Checks that new material has been imported into the key in every Region. */
 static int check_new_material(struct store *store, const struct kms_key *key, struct error *err)
 {
@@ -197,12 +236,16 @@ static int rotate_on_demand(
 		rc = check_rotation(&key, ROTATE_NOW, err);
 	if (rc == 0)
 		rc = check_count(store, &key, err);
+	if (rc == 0)
+		rc = check_schedule(store, &key, err);
 	if (rc == 0 && key.origin == KMS_ORIGIN_EXTERNAL)
 		rc = check_new_material(store, &key, err);
 	if (rc == 0)
 		rc = estate_kms_rotation_lag(estate, &duration, err);
 	if (rc == 0)
 		rc = kms_rotate_on_demand(store, &key, duration, err);
+	if (rc == 0 && duration == 0 && estate_is_strict(estate))
+		rc = store_stamp(store, 0, &key.on_demand_start, err);
 	if (rc == 0)
 		rc = kms_key_put(store, &key, err);
 	if (rc == 0)
@@ -284,6 +327,13 @@ static int list_rotations(
 	if (rc == 0) {
 		json_write_array(answer, "Rotations");
 		for (size_t i = 0; i < count && last == 0 && rc == 0; i++) {
+			/* Hide the result of a rotation that kms_delay_rotation() delays. */
+			if (i > 0 && strcmp(materials[i - 1].id, key.material) == 0) {
+				if (key.origin != KMS_ORIGIN_EXTERNAL)
+					break;
+				materials[i].rotated = 0;
+				materials[i].is_pending = true;
+			}
 			if ((materials[i].rotated == 0 && !lists_all) ||
 			    materials[i].number <= page.after)
 				continue;

@@ -46,6 +46,7 @@ static const struct {
     {ERR_KMS_ARN, "InvalidArnException"},
     {ERR_KMS_GRANT_TOKEN, "InvalidGrantTokenException"},
     {ERR_KMS_NOT_AUTHORIZED, "NotAuthorizedException"},
+    {ERR_KMS_CONFLICT, "ConflictException"},
 };
 
 static const char *exception_name(enum error_code code)
