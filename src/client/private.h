@@ -623,8 +623,16 @@ MUST_CHECK int make_finish(struct connection *connection, struct key_object *key
 
 /* key/used.c */
 
+/* A token key must be on this many HSMs before it is used, unless the check is off. */
+#define AVAILABILITY_MINIMUM 2
+
+struct selection;
+
 /* Remembers that a key has passed the key availability check, if the client is a library. */
 MUST_CHECK int used_keys_add(struct connection *connection, uint64_t handle, struct error *err);
+/* For the JCE provider, remembers each key that a lookup found on enough HSMs. */
+MUST_CHECK int used_keys_add_found(
+    struct connection *connection, const struct selection *found, struct error *err);
 /* Returns true if the key is exempt from the key availability check because it is already in use.
  */
 bool used_keys_exempt(const struct connection *connection, uint64_t handle);

@@ -247,6 +247,11 @@ static int try_find(struct connection *connection, const struct query *query,
 		return rc;
 	rc = select_for_list(connection, query, selection, err);
 	connection_end_read(connection);
+	if (rc != 0)
+		return rc;
+	rc = used_keys_add_found(connection, selection, err);
+	if (rc != 0)
+		selection_done(selection);
 	return rc;
 }
 

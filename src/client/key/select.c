@@ -8,9 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A token key must be on this many HSMs before it is used, unless the check is off. */
-#define AVAILABILITY_MINIMUM 2
-
 bool connection_checks_availability(const struct connection *connection)
 {
 	return !connection->single.address &&

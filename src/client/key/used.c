@@ -2,6 +2,7 @@
  * Remembers the keys that an application has used. A library applies the key availability check
  * only when a process first uses a key, so a running application survives the loss of one of two
  * HSMs. A user of Client SDK 5.18 measured this with the JCE provider and a deleted HSM.
+ * According to the JCE sample KeyCacheExampleRunner, a lookup in Java counts as a use.
  */
 #include "client/private.h"
 
@@ -21,6 +22,20 @@ int used_keys_add(struct connection *connection, uint64_t handle, struct error *
 		return error_raise(err, ERR_MEMORY);
 	hash_table_add(&connection->used_keys, link, handle);
 	return 0;
+}
+
+int used_keys_add_found(
+    struct connection *connection, const struct selection *found, struct error *err)
+{
+	int rc = 0;
+
+	if (connection->client->library != LIBRARY_JCE)
+		return 0;
+	for (size_t i = 0; rc == 0 && i < found->count; i++) {
+		if (count_holders(&found->keys[i]) >= AVAILABILITY_MINIMUM)
+			rc = used_keys_add(connection, found->keys[i].handle, err);
+	}
+	return rc;
 }
 
 /* Returns true in the situation that was measured on AWS. */

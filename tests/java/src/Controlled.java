@@ -1,15 +1,20 @@
 import com.amazonaws.cloudhsm.jce.jni.exception.AuthenticationException;
 import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
+import com.amazonaws.cloudhsm.jce.jni.exception.KeyUsageException;
 import com.amazonaws.cloudhsm.jce.jni.exception.ProviderException;
 import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
 import com.amazonaws.cloudhsm.jce.provider.CloudHsmCluster;
 import com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider;
 import com.amazonaws.cloudhsm.jce.provider.CloudHsmProviderConfig;
 import com.amazonaws.cloudhsm.jce.provider.CloudHsmServer;
+import com.amazonaws.cloudhsm.jce.provider.KeyStoreWithAttributes;
 import com.amazonaws.cloudhsm.jce.provider.OptionalParameters;
+import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
+import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.InvalidKeyException;
+import java.security.Key;
 import java.security.KeyStore;
 import java.security.Provider;
 import java.security.Security;
@@ -44,7 +49,7 @@ class Controlled extends Program {
             System.clearProperty("HSM_USER");
             SecretKey unused = aes("unused", true);
             estate.fault(LocalHsm.Fault.UNREACHABLE, 1);
-            // The provider checks a key's availability only when it first uses the key.
+            // The provider checks a key's availability only when it first looks up or uses the key.
             same(code, mac(hsm(), "AESCMAC", key, DATA));
             same("Cannot perform the requested key operation as the key must be available on at least 2 HSMs",
                     refused(InternalException.class, "", () -> mac(hsm(), "AESCMAC", unused, DATA)).getMessage());
@@ -55,6 +60,7 @@ class Controlled extends Program {
             estate.clearFaults();
             generate(implicit, "HmacSHA1");
             same(code, mac(hsm(), "AESCMAC", key, DATA));
+            keyCache(estate);
             logoutDuringOutage(estate);
             throttling(estate, key);
             lostAndLateAnswers(estate);
@@ -67,6 +73,28 @@ class Controlled extends Program {
         }
         check(!Files.exists(home), "the estate is gone");
         same(null, Security.getProvider(HSM));
+    }
+
+    /** Follows the comments in KeyCacheExampleRunner, a sample in the package com.amazonaws.cloudhsm.examples. */
+    private void keyCache(LocalHsm estate) throws Exception {
+        aes("by label", true);
+        aes("by attributes", true);
+        KeyStoreWithAttributes store = KeyStoreWithAttributes.getInstance(HSM, hsm());
+        store.load(null, null);
+        KeyAttributesMap attributes = new KeyAttributesMap();
+        attributes.put(KeyAttribute.LABEL, "by attributes");
+        List<Key> cached = List.of(store.getKey("by label", null), store.getKey(attributes));
+        estate.fault(LocalHsm.Fault.UNREACHABLE, 1);
+        for (Key key : cached) {
+            same(16, mac(hsm(), "AESCMAC", key, DATA).length);
+        }
+        refused(KeyUsageException.class, "at least 2 HSMs", () -> store.getKey("by label", null));
+        refused(KeyUsageException.class, "at least 2 HSMs", () -> store.getEntry("by label", null));
+        refused(KeyUsageException.class, "at least 2 HSMs", () -> store.getKey(attributes));
+        // The sample covers only lookups.
+        refused(InternalException.class, "at least 2 HSMs", store::aliases);
+        refused(InternalException.class, "at least 2 HSMs", () -> aes("new", true));
+        estate.clearFaults();
     }
 
     private void logoutDuringOutage(LocalHsm estate) throws Exception {

@@ -399,6 +399,15 @@ START_TEST(a_request_needs_a_login_on_at_least_one_hsm)
 }
 END_TEST
 
+START_TEST(strict_mode_rejects_a_token_for_a_service_without_a_quorum)
+{
+	log_in_again("admin", ROLE_ADMIN);
+	forbid(LENIENCY_QUORUM_TOKEN_WHILE_OFF);
+	refuse(generate(QUORUM_QUORUM, "token"), ERR_QUORUM_OFF, "");
+	succeed(generate(QUORUM_USER, "token"));
+}
+END_TEST
+
 static void remove_one_copy(void)
 {
 	run_sql(removals[0]);
@@ -443,6 +452,40 @@ START_TEST(a_library_can_keep_using_a_key_that_is_left_on_one_hsm)
 		succeed(wrap_with_itself(key));
 	else
 		refuse(wrap_with_itself(key), ERR_KEY_AVAILABILITY, "at least 2 HSMs");
+}
+END_TEST
+
+/* The source is the JCE sample KeyCacheExampleRunner, which says nothing about other libraries. */
+START_TEST(only_java_can_use_a_key_that_it_looked_up_before_an_outage)
+{
+	const enum client_library library = (enum client_library)_i;
+	const uint64_t key = generate_aes(false);
+	uint64_t *handles = NULL;
+	size_t count = 0;
+
+	client_set_library(client, library);
+	succeed(key_find(connection, KEY_HANDLE(key), &handles, &count, &err));
+	free(handles);
+	lose_second_hsm();
+	if (library == LIBRARY_JCE)
+		succeed(wrap_with_itself(key));
+	else
+		refuse(wrap_with_itself(key), ERR_KEY_AVAILABILITY, "at least 2 HSMs");
+}
+END_TEST
+
+START_TEST(a_lookup_does_not_exempt_a_key_that_it_found_on_one_hsm)
+{
+	const uint64_t key = generate_aes(false);
+	uint64_t *handles = NULL;
+	size_t count = 0;
+
+	client_set_library(client, LIBRARY_JCE);
+	remove_one_copy();
+	succeed(key_find(connection, KEY_HANDLE(key), &handles, &count, &err));
+	free(handles);
+	ck_assert_uint_eq(count, 1);
+	refuse(wrap_with_itself(key), ERR_KEY_AVAILABILITY, "at least 2 HSMs");
 }
 END_TEST
 
@@ -616,8 +659,12 @@ int main(void)
 	tcase_add_test(tests, mfa_needs_a_signature_only_for_each_hsm_that_sent_a_challenge);
 	tcase_add_test(tests, a_certificate_that_the_cluster_lacks_cannot_be_read);
 	tcase_add_test(tests, a_request_needs_a_login_on_at_least_one_hsm);
+	tcase_add_test(tests, strict_mode_rejects_a_token_for_a_service_without_a_quorum);
 	tcase_add_loop_test(
 	    tests, a_library_can_keep_using_a_key_that_is_left_on_one_hsm, 0, ARRAY_LENGTH(losses));
+	tcase_add_loop_test(tests, only_java_can_use_a_key_that_it_looked_up_before_an_outage,
+	    LIBRARY_NONE, LIBRARY_OPENSSL + 1);
+	tcase_add_test(tests, a_lookup_does_not_exempt_a_key_that_it_found_on_one_hsm);
 	tcase_add_loop_test(
 	    tests, an_outage_ends_the_login_of_the_pkcs11_library, 0, ARRAY_LENGTH(outages));
 	tcase_add_loop_test(tests, under_the_alternative_only_the_pkcs11_library_logs_in_again, 0,

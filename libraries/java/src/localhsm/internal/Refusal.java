@@ -130,6 +130,16 @@ public final class Refusal extends Exception {
         });
     }
 
+    /**
+     * Returns the exception for a failed key lookup. According to the JCE sample KeyCacheExampleRunner, a lookup that
+     * fails the key availability check throws the same class as a deleted key does.
+     */
+    public static RuntimeException forLookup(InternalException thrown) {
+        Refusal refusal = of(thrown);
+        return refusal.code.equals("KEY_AVAILABILITY")
+                ? refusal.asCauseOf(new KeyUsageException(thrown.getMessage())) : thrown;
+    }
+
     /** Returns the exception that a key store throws if no user is logged in. */
     public ProviderException asLostConnection() {
         return asCauseOf(new ProviderException(LOST));

@@ -4,6 +4,7 @@ import static localhsm.internal.Rejection.reported;
 
 import com.amazonaws.cloudhsm.jce.jni.Session;
 import com.amazonaws.cloudhsm.jce.jni.exception.AuthenticationException;
+import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 import java.io.IOException;
 import java.io.InputStream;
@@ -123,6 +124,8 @@ public class CloudHsmKeyStore extends KeyStoreSpi {
     private <E extends Exception> Key onlyKeyWithLabel(String alias) throws E {
         try {
             return only(keysWithLabel(alias), "alias " + alias);
+        } catch (InternalException e) {
+            throw Refusal.forLookup(e);
         } catch (UnrecoverableKeyException e) {
             throw (E) e;
         }

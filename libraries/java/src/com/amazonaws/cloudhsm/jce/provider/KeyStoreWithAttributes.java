@@ -54,19 +54,23 @@ public class KeyStoreWithAttributes extends KeyStore {
         if (!keys.isLoaded()) {
             throw reported(new KeyStoreException("Uninitialized keystore"));
         }
-        if (spec instanceof KeyReferenceSpec reference) {
-            return keys.find(List.of("key-reference=0x" + Long.toHexString(reference.getKeyReferenceValue())));
-        }
-        if (!(spec instanceof KeyAttributesMap map)) {
-            throw reported(new InvalidKeySpecException(
-                    "The specification must be a KeyAttributesMap or a KeyReferenceSpec"));
-        }
         try {
-            return keys.find(new Attributes(map).filter());
+            return keys.find(filterOf(spec));
         } catch (InternalException e) {
             Refusal.rethrow(e, Refusal.KEY, InvalidKeySpecException::new);
-            throw e;
+            throw Refusal.forLookup(e);
         }
+    }
+
+    private static List<String> filterOf(KeySpec spec) throws InvalidKeySpecException {
+        if (spec instanceof KeyReferenceSpec reference) {
+            return List.of("key-reference=0x" + Long.toHexString(reference.getKeyReferenceValue()));
+        }
+        if (spec instanceof KeyAttributesMap map) {
+            return new Attributes(map).filter();
+        }
+        throw reported(new InvalidKeySpecException(
+                "The specification must be a KeyAttributesMap or a KeyReferenceSpec"));
     }
 
     // We don't know which parameter types AWS's JAR declares, so these overloads provide binary compatibility.
