@@ -359,6 +359,9 @@ class SessionTest(unittest.TestCase):
         for _ in range(59):
             session.create(template)
         self.refuses(0x31, session.create, template)
+        # Changing a certificate replaces it, which must still work at the limit.
+        session.call("C_SetAttributeValue", made, ck.template({ck.LABEL: "last"}), 1)
+        self.assertEqual([made], session.find({ck.LABEL: "last"}))
         session.call("C_DestroyObject", made)
         self.refuses(ck.OBJECT_HANDLE_INVALID, session.get, made, ck.VALUE)
 

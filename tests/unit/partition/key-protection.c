@@ -324,13 +324,31 @@ START_TEST(under_the_alternative_an_rsa_key_cannot_be_trusted)
 }
 END_TEST
 
-START_TEST(strict_mode_rejects_3des_in_fips_mode)
+static int use_3des(enum key_purpose purpose)
 {
-	succeed(partition_check_des3_use(&hsm, "3DES encryption", &err));
+	struct key_use *use = NULL;
+	int rc =
+	    partition_use_cipher(&hsm, &alice, CIPHER_DES3_CBC, purpose, OTHER_KEY, &use, &err);
+
+	key_use_free(use);
+	return rc;
+}
+
+START_TEST(strict_mode_rejects_3des_encryption_in_fips_mode)
+{
+	static const char *const uses[] = {"encrypt=true", "decrypt=true", NULL};
+
+	other_hsm(HSM_TYPE_HSM1_MEDIUM, CLUSTER_MODE_FIPS);
+	make_secret(&alice, KEY_DES3, 24, OTHER_KEY, uses);
+	succeed(use_3des(KEY_TO_ENCRYPT));
 	forbid(LENIENCY_DES3_IN_FIPS);
-	refuse(partition_check_des3_use(&hsm, "3DES encryption", &err), ERR_POLICY);
+	refuse(use_3des(KEY_TO_ENCRYPT), ERR_POLICY);
+	succeed(use_3des(KEY_TO_DECRYPT));
+	make_secret(&alice, KEY_AES, 32, AES_KEY, uses);
+	succeed(use_cipher(&alice, AES_KEY));
 	other_hsm(HSM_TYPE_HSM2M_MEDIUM, CLUSTER_MODE_NON_FIPS);
-	succeed(partition_check_des3_use(&hsm, "3DES encryption", &err));
+	make_secret(&alice, KEY_DES3, 24, OTHER_KEY, uses);
+	succeed(use_3des(KEY_TO_ENCRYPT));
 }
 END_TEST
 
@@ -357,7 +375,7 @@ int main(void)
 	tcase_add_test(tests, an_admin_cannot_export_a_public_key);
 	tcase_add_test(tests, hsm1_cannot_set_derive_on_an_rsa_key);
 	tcase_add_test(tests, under_the_alternative_an_rsa_key_cannot_be_trusted);
-	tcase_add_test(tests, strict_mode_rejects_3des_in_fips_mode);
+	tcase_add_test(tests, strict_mode_rejects_3des_encryption_in_fips_mode);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }
