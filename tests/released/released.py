@@ -172,7 +172,26 @@ class Archive:
         self.compare_all(self.of_snapshot)
 
 
-class Version050Test(Archive, LabTest):
+class KilledArchive(Archive):
+    """A mixin for archives with interrupted migrations."""
+
+    def test_current_runbook_finishes_the_migrations(self):
+        self.compare_all(lambda name: self.of_files(name, "finished"), finish=self.SLOW)
+
+
+class Version060Test(KilledArchive, LabTest):
+    """Covers named clusters in two Regions, and five migrations whose runbook was killed.
+
+    Four were killed at the same points as in Version050Test. The fifth was started with --key-policy, and killed after
+    its first import into KMS. The current runbook must finish each one without a duplicate or a leftover.
+    """
+
+    ARCHIVE = "version-0.6.0.tar.xz"
+    ANSWERS = 27
+    SLOW = frozenset({"killed_clone", "killed_create", "killed_kms", "killed_policy", "killed_unwrap"})
+
+
+class Version050Test(KilledArchive, LabTest):
     """Covers declared key material, and four migrations whose Python runbook was killed.
 
     They were killed after an unwrap, after initialize-cluster, after adding the temporary HSM, and after creating a KMS
@@ -183,11 +202,8 @@ class Version050Test(Archive, LabTest):
     ANSWERS = 20
     SLOW = frozenset({"killed_clone", "killed_create", "killed_kms", "killed_unwrap"})
 
-    def test_current_runbook_finishes_the_migrations(self):
-        self.compare_all(lambda name: self.of_files(name, "finished"), finish=self.SLOW)
 
-
-class Version040Test(Archive, LabTest):
+class Version040Test(KilledArchive, LabTest):
     """Covers a key with a 128-byte ID, and two migrations whose Bash runbook was killed.
 
     One was killed after an unwrap, and the other after initialize-cluster. The recorded commands regenerate the plans
@@ -197,6 +213,7 @@ class Version040Test(Archive, LabTest):
 
     ARCHIVE = "version-0.4.0.tar.xz"
     ANSWERS = 9
+    SLOW = frozenset({"killed_create", "killed_unwrap"})
 
 
 class Version030Test(Archive, LabTest):

@@ -93,6 +93,11 @@ class Dumped(Shared):
         self.compare_all(self.of_dump, self.FINISH)
 
 
+class Version060Test(Dumped, lab.LabTest):
+    ARCHIVE, ANSWERS = released.Version060Test.ARCHIVE, released.Version060Test.ANSWERS
+    SLOW = released.Version060Test.SLOW
+
+
 class Version050Test(Dumped, lab.LabTest):
     ARCHIVE, ANSWERS = released.Version050Test.ARCHIVE, released.Version050Test.ANSWERS
     SLOW = released.Version050Test.SLOW
@@ -109,7 +114,7 @@ class Version050Test(Dumped, lab.LabTest):
 
 class Version040Test(Dumped, lab.LabTest):
     ARCHIVE, ANSWERS = released.Version040Test.ARCHIVE, released.Version040Test.ANSWERS
-    SLOW = frozenset({"killed_create", "killed_unwrap"})
+    SLOW = released.Version040Test.SLOW
 
 
 class Version030Test(Dumped, lab.LabTest):
