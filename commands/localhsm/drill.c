@@ -376,12 +376,15 @@ static void quote_command(const struct args *args, struct bytes *before, struct 
 static int show(struct command_context *context, const struct args *args, const struct drill *drill,
     struct reply *reply, struct error *err)
 {
+	const struct ports *ports = &((const struct app *)context->app)->host.ports;
 	struct output output = output_begin(args, reply);
 	struct bytes before = BYTES_INIT, after = BYTES_INIT;
 	struct drill_view view = {
 	    .drill = drill,
 	    .shows_output = args_has(args, OPT_ONLY),
 	    .fail_on = read_fail_on(args),
+	    .now = ports->now(ports->context),
+	    .version = LOCALHSM_VERSION,
 	};
 	int rc = 0;
 

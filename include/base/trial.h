@@ -60,6 +60,7 @@ static inline const char *trial_fault_name(enum trial_fault fault)
  * - Five flags, for an API call, a read-only request, a cryptographic operation, an applied change,
  *   and an injected fault
  * - The ID of the journal entry
+ * - The reference of the deleted key, or 0
  * - The program name
  * - The name of the affected resource
  */
@@ -108,6 +109,7 @@ struct trial_change {
 	const char *subject;    /* name of the affected resource, or NULL */
 	int64_t entry;          /* ID of the command's entry in the journal, or 0 */
 	enum trial_fault fault; /* the failure to inject; set by the 'begin' callback */
+	uint64_t deleted_key;   /* reference of the key that the request deleted, or 0 */
 };
 
 /* The values are the characters that represent the events in TRIAL_EVENTS. */

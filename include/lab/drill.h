@@ -90,6 +90,7 @@ struct drill_difference {
 	 * the resource, and 'hsms' is the number of HSMs in the cluster. Otherwise, both are 0.
 	 */
 	unsigned holders, hsms;
+	uint64_t reference; /* The reference of a lost key, or 0. It is valid only in the worker. */
 };
 struct drill_differences {
 	struct drill_difference *items; /* The differences, sorted from most to least serious. */
@@ -174,6 +175,23 @@ struct drill_lapse {
 	unsigned n_completed, n_expected;
 };
 
+/* Says whether a request caused the trial's worst damage. */
+enum drill_blame { BLAME_NONE, BLAME_LIKELY, BLAME_CERTAIN, BLAMES };
+
+/* A request of a trial that attempted a change, wrapped a key, or received the fault. */
+struct drill_step {
+	const char *command; /* See struct drill_change. */
+	/* The run, counting from 1. Run 0 is the successful run before a VARIANT_RERUN trial. */
+	unsigned run;
+	bool has_fault, is_rejected;
+	enum drill_blame blame;
+	unsigned n_omitted; /* The number of steps that a shortened list lacks before this one. */
+	/* The remaining fields are valid only in the worker process. */
+	const char *kind, *subject;
+	bool is_made;
+	uint64_t deleted_key;
+};
+
 enum drill_variant {
 	VARIANT_NONE,
 	/*
@@ -245,16 +263,17 @@ struct drill_trial {
 	struct drill_differences differences;
 	struct drill_lapse lapse;
 	enum trial_library library; /* The library that the affected process had loaded. */
+	struct drill_step *steps; /* In chronological order. A long list is shortened. */
+	size_t n_steps;
+	/* True if the command wrapped, unwrapped, or replicated fewer keys than in the baseline. */
+	bool lacks_copy;
 	/*
 	 * Number of key wrap requests that the tested command sent. A request into which a failure
 	 * was injected isn't counted. Each trial runs in a worker process, and this field is valid
 	 * only in that process.
 	 */
 	size_t n_wraps;
-	/*
-	 * The guesses that localhsm relied on during this trial. They are recorded only if the
-	 * trial injects a failure into a request.
-	 */
+	/* The guesses that localhsm relied on during this trial. */
 	struct guess_set guesses;
 };
 /*
@@ -262,6 +281,8 @@ struct drill_trial {
  * conditions.
  */
 bool drill_is_repetition(const struct drill_trial *trial);
+/* Returns the worst difference that counts as damage, or NULL. */
+const struct drill_difference *drill_find_damage(const struct drill_trial *trial);
 bool drill_has_damage(const struct drill_trial *trial);
 bool drill_has_timeout(const struct drill_trial *trial);
 /*
@@ -435,6 +456,8 @@ struct drill_view {
 	 * one. The value DRILL_VERDICTS turns off the threshold.
 	 */
 	enum drill_verdict fail_on;
+	int64_t now;         /* The time of the report. */
+	const char *version; /* The version of localhsm. */
 };
 /*
  * Returns true if the tested command passed the drill. All of the following must be true:

@@ -180,6 +180,7 @@ int connection_send_in_trial(
 		rc = connection_send(connection, fan_out, err);
 	else
 		rc = send_with_fault(connection, fan_out, &change, err);
+	change.deleted_key = fan_out->deleted_key;
 	/*
 	 * Tell the drill whether a persistent change was committed. A request that went to only one
 	 * HSM doesn't count, because it changed a session key.

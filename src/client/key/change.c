@@ -269,8 +269,10 @@ int key_unshare(struct connection *connection, const struct key_filter *filter,
 /* The check that keys are on two HSMs stands in the way of deleting what is left on one. */
 static int delete_before(struct connection *connection, struct fan_out *fan_out, struct error *err)
 {
+	const struct change *change = fan_out->context;
 	int rc = select_before(connection, fan_out, err);
 
+	fan_out->deleted_key = rc ? 0 : change->key.handle;
 	if (!rc && connection->n_absent == 1 && connection_checks_availability(connection))
 		fan_out->meanwhile =
 		    "If only that HSM still has the key, disable the key availability check "

@@ -192,7 +192,7 @@ static int read_state(struct setup *setup, size_t number, struct drill_state **s
 	if (rc == 0)
 		rc = trial_read_state(setup, number, estate, state, err);
 	if (rc == 0 && drill)
-		rc = changes_read(setup, number, estate, drill, &setup->guesses, err);
+		rc = changes_read(setup, number, estate, drill, err);
 	estate_close(estate);
 	return rc;
 }

@@ -8,6 +8,7 @@
 #include "base/guess.h"
 #include "localhsm/journal.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -22,6 +23,7 @@ enum change_column {
 	IS_MADE,
 	HAS_FAULT,
 	ENTRY,
+	DELETED_KEY,
 	PROGRAM,
 	SUBJECT,
 	COLUMNS
@@ -93,6 +95,11 @@ static const struct journal_command *find_command(
 	return NULL;
 }
 
+static uint64_t deleted_key(char *const columns[COLUMNS])
+{
+	return strtoull(columns[DELETED_KEY], NULL, 10);
+}
+
 static const char *describe(
     struct pool *pool, const struct journal_command *command, char *const columns[COLUMNS])
 {
@@ -100,6 +107,9 @@ static const char *describe(
 		return pool_text(pool, command->line);
 	if (command)
 		return pool_format(pool, "%s %s", command->program, command->line);
+	if (columns[SUBJECT][0] == '\0' && deleted_key(columns) != 0)
+		return pool_format(pool, "%s: %s 0x%016" PRIx64, columns[PROGRAM], columns[KIND],
+		    deleted_key(columns));
 	return pool_format(pool, "%s: %s%s%s", columns[PROGRAM], columns[KIND],
 	    columns[SUBJECT][0] != '\0' ? " " : "", columns[SUBJECT]);
 }
@@ -176,6 +186,13 @@ static bool is_wrap(char *const columns[COLUMNS])
 	return strcmp(columns[KIND], DRILL_WRAP) == 0 && columns[HAS_FAULT][0] != '1';
 }
 
+static bool is_copy(char *const columns[COLUMNS])
+{
+	return is_wrap(columns) ||
+	       (is_applied_change(columns) && columns[HAS_FAULT][0] != '1' &&
+		   strstr("key-unwrap key-replicate ImportKeyMaterial", columns[KIND]));
+}
+
 static void read_guesses(const struct request_log *request_log, struct guess_set *guesses)
 {
 	for (size_t i = 0; i < request_log->journal.n_commands; i++)
@@ -183,8 +200,8 @@ static void read_guesses(const struct request_log *request_log, struct guess_set
 	add_guesses(request_log->journal.other_guesses, guesses);
 }
 
-int changes_read(const struct setup *setup, size_t number, struct estate *estate,
-    struct drill *drill, struct guess_set *guesses, struct error *err)
+int changes_read(struct setup *setup, size_t number, struct estate *estate, struct drill *drill,
+    struct error *err)
 {
 	struct request_log request_log = {.text = BYTES_INIT, .journal = JOURNAL_REPORT_INIT};
 	struct request_counts tally = {.counts = {0}};
@@ -196,6 +213,7 @@ int changes_read(const struct setup *setup, size_t number, struct estate *estate
 		const bool is_elsewhere = strcmp(columns[KIND], TRIAL_ELSEWHERE) == 0;
 		const bool is_read = columns[IS_READ][0] == '1';
 
+		setup->n_copies += is_copy(columns);
 		if (is_elsewhere && !is_read)
 			rc = error_raise(err, ERR_RUN,
 			    "The drill can't test this command, because the command doesn't use "
@@ -206,40 +224,60 @@ int changes_read(const struct setup *setup, size_t number, struct estate *estate
 	}
 	count_kinds(drill->changes, drill->n_changes);
 	count_kinds(drill->reads, drill->n_reads);
-	read_guesses(&request_log, guesses);
+	read_guesses(&request_log, &setup->guesses);
 	request_log_done(&request_log);
 	return rc;
 }
 
-int changes_find_fault(const struct setup *setup, size_t number, struct estate *estate,
-    size_t run_end, struct drill_trial *trial, struct error *err)
+static void add_step(const struct setup *setup, struct request_log *request_log,
+    char *const columns[COLUMNS], unsigned run, struct drill_trial *trial)
+{
+	const struct journal_command *command = find_command(request_log, columns[ENTRY]);
+	struct drill_step step = {.run = run,
+	    .has_fault = !trial->was_injected && columns[HAS_FAULT][0] == '1',
+	    .is_made = is_applied_change(columns),
+	    .deleted_key = deleted_key(columns)};
+
+	/* A request that succeeded without a lasting change concerned a session key. */
+	step.is_rejected = !step.is_made && !step.has_fault && columns[IS_READ][0] != '1' &&
+			   (columns[IS_CALL][0] == '1' || (command && command->error != ERR_OK));
+	if (!step.has_fault && !step.is_made && !step.is_rejected && !is_wrap(columns))
+		return;
+	/* A killed process writes no journal entry, so show its command line from the baseline. */
+	step.command = step.has_fault && !command && !trial->change->is_from_library
+			   ? trial->change->command
+			   : describe(setup->pool, command, columns);
+	step.kind = pool_text(setup->pool, columns[KIND]);
+	step.subject = pool_text(setup->pool, columns[SUBJECT]);
+	if (step.has_fault)
+		trial->command = step.command;
+	trial->continued_after_fault |= trial->was_injected && step.is_made && run == 1;
+	trial->was_injected |= step.has_fault;
+	*POOL_ADD(setup->pool, trial->steps, trial->n_steps) = step;
+}
+
+int changes_read_trial(const struct setup *setup, size_t number, struct estate *estate,
+    const size_t *run_starts, struct drill_trial *trial, struct error *err)
 {
 	struct request_log request_log = {.text = BYTES_INIT, .journal = JOURNAL_REPORT_INIT};
 	char *columns[COLUMNS];
+	size_t n_copies = 0;
+	unsigned run = 0;
 	int rc = request_log_open(setup, number, estate, &request_log, err);
 
-	trial->was_injected = false;
-	trial->command = trial->change->command;
+	trial->was_injected = !trial->change;
+	trial->command = trial->change ? trial->change->command : NULL;
 	while (rc == 0 && next_line(&request_log, columns)) {
-		const bool has_fault = !trial->was_injected && columns[HAS_FAULT][0] == '1';
-		const struct journal_command *command =
-		    has_fault ? find_command(&request_log, columns[ENTRY]) : NULL;
-
-		/*
-		 * Use the command line that received the fault in this trial, not the equivalent
-		 * one from the baseline run. Its IDs and key references then match the output that
-		 * the report shows.
-		 */
-		if (command)
-			trial->command = describe(setup->pool, command, columns);
-		if (trial->was_injected && is_applied_change(columns) &&
-		    columns[KIND] < (char *)request_log.text.data + run_end)
-			trial->continued_after_fault = true;
-		trial->was_injected = trial->was_injected || has_fault;
+		while (run < trial->n_runs &&
+		       columns[KIND] >= (char *)request_log.text.data + run_starts[run])
+			run++;
+		add_step(setup, &request_log, columns, run, trial);
+		n_copies += is_copy(columns);
 		trial->n_wraps += is_wrap(columns);
 		trial->deleted_key |= strcmp(columns[KIND], DRILL_DELETE) == 0;
 	}
+	trial->lacks_copy = n_copies < setup->n_copies;
 	read_guesses(&request_log, &trial->guesses);
 	request_log_done(&request_log);
-	return rc;
+	return rc == 0 ? pool_check(setup->pool, err) : rc;
 }

@@ -76,6 +76,11 @@ MUST_CHECK int lapses_learn(struct setup *setup, struct drill *drill, struct err
 MUST_CHECK int lapses_check(
     const struct setup *setup, size_t number, struct drill_trial *trial, struct error *err);
 
+/* steps.c */
+
+/* Call this after the other checks. It blames steps for the worst damage, and shortens the list. */
+void steps_explain(struct drill_trial *trial);
+
 /* passwords.c */
 
 /*

@@ -37,13 +37,18 @@ bool drill_is_repetition(const struct drill_trial *trial)
 	return trial->change && (trial->guess >= 0 || trial->variant != VARIANT_NONE);
 }
 
-bool drill_has_damage(const struct drill_trial *trial)
+const struct drill_difference *drill_find_damage(const struct drill_trial *trial)
 {
 	for (size_t i = 0; i < trial->differences.count; i++) {
 		if (trial->differences.items[i].damage != DAMAGE_NONE)
-			return true;
+			return &trial->differences.items[i];
 	}
-	return false;
+	return NULL;
+}
+
+bool drill_has_damage(const struct drill_trial *trial)
+{
+	return drill_find_damage(trial) != NULL;
 }
 
 bool drill_has_timeout(const struct drill_trial *trial)

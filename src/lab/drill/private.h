@@ -69,6 +69,7 @@ struct setup {
 	 * 'n_saved' is how many of those wrapped keys it saves to files.
 	 */
 	size_t n_wraps, n_saved;
+	size_t n_copies; /* The baseline's requests that wrap, unwrap, or replicate a key. */
 	/*
 	 * True if the tested command appears to export keys to files and then delete them. We
 	 * assume this if, in the baseline run, it deletes a key but never unwraps or imports one.
@@ -169,18 +170,14 @@ MUST_CHECK int trial_load(
 
 /* changes.c */
 
+/* Reads the requests that the tested command sent in a baseline run, and the guesses it met. */
+MUST_CHECK int changes_read(struct setup *setup, size_t number, struct estate *estate,
+    struct drill *drill, struct error *err);
 /*
- * Reads the requests that the tested command sent in a baseline run. Also returns the guesses that
- * affected localhsm's responses.
+ * Records a trial's steps, and whether its fault was injected. The request log covers all runs of
+ * the command, and 'run_starts' has the offset at which each of 'trial->runs' begins.
  */
-MUST_CHECK int changes_read(const struct setup *setup, size_t number, struct estate *estate,
-    struct drill *drill, struct guess_set *guesses, struct error *err);
-/*
- * Reads the log of requests that the tested command sent during a trial. Records in 'trial' whether
- * the fault was injected, and what the command did afterward. The log can cover several runs of the
- * command. 'run_end' is the log offset at the end of the run that received the fault.
- */
-MUST_CHECK int changes_find_fault(const struct setup *setup, size_t number, struct estate *estate,
-    size_t run_end, struct drill_trial *trial, struct error *err);
+MUST_CHECK int changes_read_trial(const struct setup *setup, size_t number, struct estate *estate,
+    const size_t *run_starts, struct drill_trial *trial, struct error *err);
 
 #endif

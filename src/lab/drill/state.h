@@ -21,6 +21,9 @@
 
 #include "lab/drill.h"
 
+/* The placeholder for the part of a name that differs between runs. */
+#define NAME_VARIES "<varies>"
+
 struct drill_state;
 struct estate;
 

@@ -76,8 +76,7 @@ struct execution {
 	 * command.
 	 */
 	unsigned minutes;
-	/* The offset in the request log at which the run with the injected fault ends. */
-	size_t fault_run_end;
+	size_t run_starts[DRILL_RUNS_MAX]; /* The offset of each run in the request log. */
 	/* The size of the password log when the tested command's latest run started. */
 	size_t last_run_begin;
 };
@@ -138,6 +137,7 @@ static int run_once(struct execution *execution, struct error *err)
 	if (trial->change && trial->n_runs == 0)
 		target = pool_format(execution->setup->pool, "%s:%u:%s", trial->change->kind,
 		    trial->change->ordinal, trial_fault_name(trial->fault));
+	execution->run_starts[trial->n_runs] = file_size(execution, TRIAL_CHANGES);
 	execution->last_run_begin = file_size(execution, TRIAL_PASSWORDS);
 	return drill_run_process(
 	    execution->setup, execution->number, target, guess, &trial->runs[trial->n_runs++], err);
@@ -221,10 +221,9 @@ static int evaluate(const struct execution *execution, struct error *err)
 	struct estate *estate = NULL;
 	int rc = trial_open_estate(setup, execution->number, &estate, err);
 
-	trial->was_injected = true;
-	if (rc == 0 && trial->change)
-		rc = changes_find_fault(
-		    setup, execution->number, estate, execution->fault_run_end, trial, err);
+	if (rc == 0)
+		rc = changes_read_trial(
+		    setup, execution->number, estate, execution->run_starts, trial, err);
 	if (rc == 0)
 		rc = trial_read_state(setup, execution->number, estate, &state, err);
 	if (rc == 0)
@@ -238,6 +237,8 @@ static int evaluate(const struct execution *execution, struct error *err)
 	/* Check the output files last, so that differences in users and keys are listed first. */
 	if (rc == 0)
 		rc = outputs_check(setup, execution->number, trial, err);
+	if (rc == 0)
+		steps_explain(trial);
 	trial->verdict = verdict_of(trial);
 	drill_state_free(state);
 	estate_close(estate);
@@ -271,7 +272,6 @@ static int execute_trial(
 	}
 	if (rc == 0)
 		rc = run_once(&execution, err);
-	execution.fault_run_end = file_size(&execution, TRIAL_CHANGES);
 	if (rc == 0)
 		rc = lapses_check(setup, number, trial, err);
 	/* Don't rerun an application that never recovered, because a restart hides that bug. */
@@ -304,6 +304,20 @@ static void write_lapse(const struct drill_lapse *lapse, struct bytes *out)
 	bytes_append_u32(out, lapse->n_expected);
 }
 
+static void write_steps(const struct drill_trial *trial, struct bytes *out)
+{
+	bytes_append_u32(out, trial->lacks_copy);
+	bytes_append_u32(out, (uint32_t)trial->n_steps);
+	for (size_t i = 0; i < trial->n_steps; i++) {
+		bytes_append_text_blob(out, trial->steps[i].command);
+		bytes_append_u32(out, trial->steps[i].run);
+		bytes_append_u32(out, trial->steps[i].has_fault);
+		bytes_append_u32(out, trial->steps[i].is_rejected);
+		bytes_append_u32(out, trial->steps[i].blame);
+		bytes_append_u32(out, trial->steps[i].n_omitted);
+	}
+}
+
 static void write_result(const struct drill_trial *trial, struct bytes *out)
 {
 	bytes_append_u32(out, trial->verdict);
@@ -312,6 +326,7 @@ static void write_result(const struct drill_trial *trial, struct bytes *out)
 	bytes_append_u32(out, trial->had_pending_work);
 	write_lapse(&trial->lapse, out);
 	bytes_append_u32(out, trial->library);
+	write_steps(trial, out);
 	bytes_append_blob(out, &trial->guesses, sizeof(trial->guesses));
 	bytes_append_text_blob(out, trial->command ? trial->command : "");
 	bytes_append_u32(out, (uint32_t)trial->n_runs);
@@ -393,6 +408,21 @@ static void read_lapse(struct pool *pool, struct bytes_reader *reader, struct dr
 	lapse->n_expected = bytes_read_u32(reader);
 }
 
+static void read_steps(struct pool *pool, struct bytes_reader *reader, struct drill_trial *trial)
+{
+	trial->lacks_copy = bytes_read_u32(reader) != 0;
+	for (size_t left = bytes_read_u32(reader); left > 0 && !reader->failed; left--) {
+		struct drill_step *step = POOL_ADD(pool, trial->steps, trial->n_steps);
+
+		step->command = read_text(pool, reader);
+		step->run = bytes_read_u32(reader);
+		step->has_fault = bytes_read_u32(reader) != 0;
+		step->is_rejected = bytes_read_u32(reader) != 0;
+		step->blame = (enum drill_blame)(bytes_read_u32(reader) % BLAMES);
+		step->n_omitted = bytes_read_u32(reader);
+	}
+}
+
 static bool read_result(struct pool *pool, struct bytes_reader *reader, struct drill_trial *trial)
 {
 	struct drill_differences *differences = &trial->differences;
@@ -404,6 +434,7 @@ static bool read_result(struct pool *pool, struct bytes_reader *reader, struct d
 	trial->had_pending_work = bytes_read_u32(reader) != 0;
 	read_lapse(pool, reader, &trial->lapse);
 	trial->library = (enum trial_library)(bytes_read_u32(reader) % TRIAL_LIBRARIES);
+	read_steps(pool, reader, trial);
 	bytes_read_exactly(reader, &trial->guesses, sizeof(trial->guesses));
 	trial->command = read_text(pool, reader);
 	if (!trial->change)

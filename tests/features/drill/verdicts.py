@@ -28,6 +28,31 @@ class KnownFaultsTest(DrillCase):
         trial = trials["key-generate:1:lost-answer"]
         self.assertIn("key generate-symmetric aes --key-length-bytes 32 --label new", trial["command"])
         self.assertEqual([difference["kind"] for difference in trial["differences"]], ["doubled"])
+        self.assertEqual([step.get("caused-damage") for step in trial["steps"]], [None, "yes"])
+
+    def test_report_marks_the_request_that_deleted_a_renamed_key(self):
+        script = """set -e; alice key delete --filter attr.label=kek
+            alice key set-attribute --filter attr.label=data --name label --value kek; aes data"""
+        data = self.run_drill(script, "--only", "key-set-attribute:1:killed,key-delete:1:lost-write", "--save",
+                              "report.md").data
+        self.assertEqual([[(step["run"], step["command"].split()[2], step.get("caused-damage"))
+                           for step in trial["steps"]] for trial in data["trials"]], [
+            [(1, "delete", None), (1, "set-attribute", None), (2, "delete", "yes")],
+            [(1, "delete", None), (1, "set-attribute", "likely"), (1, "generate-symmetric", None)]])
+        self.assertEqual([(finding["title"], finding.get("likely-cause")) for finding in data["findings"]],
+                         [("A rerun deletes the only copy of a key", None),
+                          ("The command's change isn't applied to every HSM", None)])
+        self.assertRegex(self.estate.read("report.md").decode(),
+                         r"Second run.*key delete --filter attr.label=kek.*\n.*caused the loss.*\n.*Outcome.*\n"
+                         r".*Final state.* is lost.*\n.*Fix")
+
+    def test_long_list_of_steps_is_shortened_around_the_fault(self):
+        lines = [f"login --username alice --role crypto-user --password {PASSWORD}"]
+        lines += [f"key generate-symmetric aes --key-length-bytes 16 --label {label}" for label in "abcdefghijklmno"]
+        self.estate.write("lines", "\n".join(lines[:9] + lines[1:2] + lines[9:]))
+        trial = self.trial("cloudhsm-cli interactive <lines", "key-generate:9:throttled", status=1)
+        self.assertEqual([(step.get("omitted-before", 0), step["command"][-1]) for step in trial["steps"]],
+                         [(6, "g"), (0, "h"), (0, "a"), (0, "i"), (0, "j"), (4, "o")])
 
     def test_trials_with_the_same_cause_are_grouped_into_one_finding(self):
         findings = self.run_drill("aes new").data["findings"]
@@ -87,7 +112,10 @@ class KnownFaultsTest(DrillCase):
 
     def test_deleting_the_source_after_a_failed_unwrap_loses_the_key(self):
         for name in "key-unwrap:1:throttled", "key-wrap:1:throttled":
-            trial = self.trial(f"{UNWRAP}\n{DELETE}", name, status=1)
+            data = self.run_drill(f"{UNWRAP}\n{DELETE}", "--only", name).data
+            trial, = data["trials"]
+            self.assertEqual(trial["steps"][-1]["caused-damage"], "yes")
+            self.assertIn("likely-cause", data["findings"][0])
             self.assertEqual(trial["verdict"], "lost")
             self.assertIn("data", json.dumps(trial["differences"][0]))
 

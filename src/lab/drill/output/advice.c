@@ -201,6 +201,14 @@ static const struct row {
     {PROBLEM_READ, RESOURCE_KMS, {FAILED_READ, LIST_KMS_KEYS}},
     {PROBLEM_READ, RESOURCE_OTHER, {FAILED_READ, CREATE_IF_MISSING}},
     {PROBLEM_DELETED, RESOURCE_OTHER,
+	{"deleted-early", "The command destroys the only copy of a key",
+	    "After a failure, a label can name a different key, and a file can hold the only "
+	    "export of one. Before each step that deletes or overwrites something, check that the "
+	    "earlier steps took effect, and that an earlier run hasn't already done this step.",
+	    "[ -s old.ref ] || reference_of \"$label\" >old.ref # Choose the key only once.\n"
+	    "delete_if_present \"key-reference=$(cat old.ref)\"\n"
+	    "remaining_steps && rm old.ref\n"}},
+    {PROBLEM_NOT_COPIED, RESOURCE_OTHER,
 	{"deleted-early", "The command deletes a key without checking that it was copied",
 	    "Before you delete the original key, use 'key list' to confirm that the new copy "
 	    "exists on every HSM.",
@@ -222,7 +230,7 @@ static const struct row {
 	    "already exists before each attempt to create it.",
 	    CREATE_IF_MISSING}},
     {PROBLEM_SINGLE_COPY, RESOURCE_OTHER,
-	{"single-copy", "A deleted key still exists on one HSM",
+	{"single-copy", "A key is left behind on one HSM",
 	    "By default, cloudhsm-cli can't delete a key that exists on only one HSM. Run "
 	    "'configure-cli --disable-key-availability-check', delete the key, and then enable the "
 	    "check again.",
@@ -254,7 +262,7 @@ static const struct row {
 	    "interactive session can exit with status 0 after an error.",
 	    CHECK_RESPONSE}},
     {PROBLEM_LEFT_OVER, RESOURCE_OTHER,
-	{"left-over", "The command doesn't clean up a temporary resource",
+	{"left-over", "The command leaves an extra resource behind",
 	    "Use fixed names for temporary resources. At the start of the script, delete any "
 	    "temporary resources that an earlier run left behind.",
 	    LIST_KEYS "case " KEY_COUNT " in 0) ;; 1) remove;; *) exit 1; esac\n"}},

@@ -37,6 +37,15 @@ static const struct drill_difference *find_duplicate(const struct drill_trial *t
 	return NULL;
 }
 
+const struct drill_step *drill_find_blamed(const struct drill_trial *trial)
+{
+	for (size_t i = 0; i < trial->n_steps; i++) {
+		if (trial->steps[i].blame != BLAME_NONE)
+			return &trial->steps[i];
+	}
+	return NULL;
+}
+
 static bool has_single_copy(const struct drill_trial *trial)
 {
 	for (size_t i = 0; i < trial->differences.count; i++) {
@@ -59,20 +68,27 @@ static bool has_inconsistency(const struct drill_trial *trial)
 	return false;
 }
 
+/* Returns true if the fault let a change report success without reaching every HSM. */
+static bool was_partial_success(const struct drill_trial *trial)
+{
+	return trial->n_runs == 1 && !trial->change->is_read &&
+	       (trial->fault == TRIAL_LOST_WRITE || trial->fault == TRIAL_UNREACHABLE);
+}
+
 /*
  * Determines why a trial ended in the wrong state. The caller has already ruled out lost key
- * material and duplicated resources.
+ * material, and duplicates that a retry created.
  */
 static enum problem_kind cause_of_difference(const struct drill_trial *trial)
 {
 	if (has_single_copy(trial))
 		return PROBLEM_SINGLE_COPY;
 	if (trial->verdict == DRILL_STUCK)
-		return drill_has_damage(trial) ? PROBLEM_GAP : PROBLEM_SECOND_RUN;
+		return drill_find_blamed(trial) ? PROBLEM_GAP : PROBLEM_SECOND_RUN;
 	if (has_inconsistency(trial))
 		return PROBLEM_COVERAGE;
 	if (trial->n_runs == 1)
-		return PROBLEM_IGNORED;
+		return was_partial_success(trial) ? PROBLEM_COVERAGE : PROBLEM_IGNORED;
 	return trial->differences.items->kind == DIFF_LEFT_OVER ? PROBLEM_LEFT_OVER
 								: PROBLEM_SKIPPED;
 }
@@ -92,6 +108,7 @@ static enum problem_kind cause_of(const struct drill_trial *trial)
 {
 	const struct drill_difference *worst =
 	    trial->differences.count > 0 ? trial->differences.items : NULL;
+	const struct drill_step *blamed = drill_find_blamed(trial);
 	/*
 	 * Some trials repeat an earlier trial with one condition changed, such as a guess. We blame
 	 * the changed condition only if the result is worse than that of the earlier trial.
@@ -115,10 +132,11 @@ static enum problem_kind cause_of(const struct drill_trial *trial)
 	if (!worst)
 		return cause_with_right_state(trial);
 	if (trial->change->is_read && (trial->continued_after_fault || trial->n_runs == 1))
-		return strcmp(trial->change->kind, DRILL_WRAP) == 0 ? PROBLEM_IGNORED
-								    : PROBLEM_READ;
+		return trial->change->is_operation ? PROBLEM_IGNORED : PROBLEM_READ;
 	if (worst->kind == DIFF_LOST)
-		return PROBLEM_DELETED;
+		return trial->lacks_copy ? PROBLEM_NOT_COPIED : PROBLEM_DELETED;
+	if (blamed && was_partial_success(trial) && strcmp(blamed->command, trial->command) != 0)
+		return PROBLEM_COVERAGE;
 	return find_duplicate(trial) ? PROBLEM_DUPLICATE : cause_of_difference(trial);
 }
 
@@ -135,6 +153,40 @@ struct cause_key drill_cause(const struct drill_trial *trial)
 	else if (key.cause == PROBLEM_COVERAGE)
 		key.resource = trial->differences.items->resource;
 	return key;
+}
+
+const char *drill_likely_cause(const struct drill_trial *trial)
+{
+	return cause_of(trial) <= PROBLEM_NOT_INJECTED ? drill_advice(trial)->title : NULL;
+}
+
+const char *drill_headline(const struct drill_trial *trial)
+{
+	const struct drill_difference *damage = drill_find_damage(trial);
+	const struct drill_step *blamed = drill_find_blamed(trial);
+
+	if (trial->verdict == DRILL_LOST)
+		return blamed && blamed->run > (trial->variant == VARIANT_RERUN ? 0 : 1)
+			   ? "A rerun deletes the only copy of a key"
+			   : "The command destroys the only copy of a key";
+	if (!drill_likely_cause(trial))
+		return drill_advice(trial)->title;
+	if (trial->lapse.reason == REASON_NO_RECOVERY)
+		return "The application doesn't recover from a temporary failure";
+	if (drill_has_timeout(trial))
+		return "The command doesn't finish";
+	if (damage && damage->kind == DIFF_LOCKED_OUT)
+		return "A password is lost";
+	if (damage)
+		return damage->damage == DAMAGE_DUPLICATE
+			   ? "The command creates a duplicate resource"
+			   : "The command leaves a resource deleted or unusable";
+	if (trial->verdict != DRILL_SILENT)
+		return trial->verdict == DRILL_STUCK ? "The command and its rerun both fail"
+						     : "The command has to be rerun";
+	return trial->differences.count > 0
+		   ? "The command reports success, but its result is wrong"
+		   : "The command reports success after it skips an operation";
 }
 
 bool drill_depends_on_guess(const struct drill_view *view, const struct drill_trial *trial)
@@ -163,7 +215,8 @@ bool drill_is_in_finding(
 		return false;
 	a = drill_cause(lead);
 	b = drill_cause(trial);
-	return a.cause == b.cause && a.resource == b.resource && a.guess == b.guess;
+	return a.cause == b.cause && a.resource == b.resource && a.guess == b.guess &&
+	       strcmp(drill_headline(lead), drill_headline(trial)) == 0;
 }
 
 int drill_named_guess(const struct drill_trial *lead)

@@ -26,7 +26,7 @@ static const char *outage_effect(const struct drill_trial *trial)
 	return "ended the login and destroyed the session keys";
 }
 
-static void say_fault(struct page *page, const struct drill_trial *trial)
+void drill_put_fault(struct page *page, const struct drill_trial *trial)
 {
 	const struct drill_change *change = trial->change;
 	const char *kind = change->kind;
@@ -60,9 +60,7 @@ static void say_fault(struct page *page, const struct drill_trial *trial)
 	if (trial->variant == VARIANT_AT_ONCE)
 		page_say(page, " The command was rerun immediately, while background operations "
 			       "were still in progress.");
-	else if (trial->variant == VARIANT_RERUN)
-		page_say(page, " The fault was injected during a second run, after the command had "
-			       "already succeeded once.");
+	page_fact(page, trial->was_injected ? "^ Fault" : "Fault");
 }
 
 static const char *title_of(const struct drill_trial *trial)
@@ -70,7 +68,7 @@ static const char *title_of(const struct drill_trial *trial)
 	if (trial->verdict != DRILL_SAME)
 		return trial->verdict == DRILL_RECOVERED
 			   ? "The command failed, but a rerun produced the correct result"
-			   : drill_advice(trial)->title;
+			   : drill_headline(trial);
 	return trial->was_injected ? "The command produced the correct result"
 				   : "No fault was injected, because the command never sent the "
 				     "request that was supposed to fail";
@@ -113,27 +111,22 @@ static void put_cause(struct page *page, const struct drill_trial *trial)
 	page_quote(page, trial->name);
 	page_say(page, " (%s)", drill_result_name(trial));
 	page_fact(page, "Trial");
-	if (trial->was_injected && trial->command) {
-		page_quote_command(page, trial->command);
-		page_fact(page, "Request");
-	}
-	if (trial->change) {
-		say_fault(page, trial);
-		page_fact(page, "Fault");
-	}
 	if (trial->guess >= 0)
 		put_guess(page, (enum guess_id)trial->guess);
+	drill_put_steps(page, trial);
 }
 
-static const char *ordinal(size_t run)
+static const char *ordinal(const struct drill_trial *trial, size_t run)
 {
+	run += trial->variant == VARIANT_RERUN;
 	return run == 0 ? "first" : run == 1 ? "second" : "third";
 }
 
 static void say_status(
     struct page *page, const struct drill *drill, const struct drill_trial *trial, size_t run)
 {
-	const bool is_single = trial->n_runs == 1, timed_out = trial->runs[run].timed_out;
+	const bool is_single = trial->n_runs == 1 && trial->variant != VARIANT_RERUN;
+	const bool timed_out = trial->runs[run].timed_out;
 	const bool was_killed = run == 0 && trial->was_injected && trial->fault == TRIAL_KILLED;
 
 	if (timed_out && is_single)
@@ -145,14 +138,13 @@ static void say_status(
 		page_say(page,
 		    "The %s run was stopped because it took more than %u seconds or printed more "
 		    "than 64 MB.",
-		    ordinal(run), drill->limit_seconds);
+		    ordinal(trial, run), drill->limit_seconds);
 	else if (was_killed)
-		page_say(page, "%s",
-		    is_single ? "The command was killed." : "The first run was killed.");
+		page_say(page, "The %s run was killed.", ordinal(trial, run));
 	else if (is_single)
 		page_say(page, "The command exited with status %d.", trial->runs[run].status);
 	else
-		page_say(page, "The %s run exited with status %d.", ordinal(run),
+		page_say(page, "The %s run exited with status %d.", ordinal(trial, run),
 		    trial->runs[run].status);
 }
 
@@ -207,15 +199,25 @@ static void put_difference(
 	page_fact(page, term);
 }
 
-static void put_differences(struct page *page, const struct drill_differences *all, size_t max)
+/* If the steps show the worst damage, its side effects on other resources are omitted. */
+static void put_differences(struct page *page, const struct drill_trial *trial, size_t max)
 {
-	for (size_t i = 0; i < all->count && i < max; i++)
-		put_difference(page, &all->items[i], i == 0 ? "Final state" : "Also");
-	if (all->count > max) {
+	const struct drill_differences *all = &trial->differences;
+	const struct drill_difference *worst =
+	    drill_find_blamed(trial) ? drill_find_damage(trial) : NULL;
+	size_t count = 0;
+
+	for (size_t i = 0; i < all->count; i++) {
+		const enum drill_difference_kind kind = all->items[i].kind;
+
+		if ((!worst || kind == worst->kind || kind == DIFF_LOCKED_OUT) && count++ < max)
+			put_difference(page, &all->items[i], count == 1 ? "Final state" : "Also");
+	}
+	if (count > max) {
 		page_say(page,
 		    "To see the remaining differences (%zu), run the drill again, and pass the "
 		    "name of this trial to --only.",
-		    all->count - max);
+		    count - max);
 		page_fact(page, "Also");
 	} else if (all->count == 0) {
 		page_say(page, "The final state matches that of the baseline run.");
@@ -225,7 +227,7 @@ static void put_differences(struct page *page, const struct drill_differences *a
 
 static void put_impact(struct page *page, const struct drill_trial *trial)
 {
-	if (trial->verdict != DRILL_STUCK)
+	if (trial->verdict != DRILL_STUCK || drill_find_blamed(trial))
 		return;
 	if (trial->lapse.reason == REASON_NO_RECOVERY)
 		page_say(page,
@@ -260,8 +262,12 @@ static void put_facts(
 {
 	put_cause(page, trial);
 	put_status(page, drill, trial);
-	put_differences(page, &trial->differences, max);
+	put_differences(page, trial, max);
 	put_impact(page, trial);
+	if (trial->verdict >= DRILL_STUCK && drill_likely_cause(trial)) {
+		page_say(page, "%s.", drill_likely_cause(trial));
+		page_fact(page, "Likely cause");
+	}
 	if (trial->lapse.reason == REASON_NO_RECOVERY && trial->lapse.lacks_login)
 		put_login_guess(page);
 }
@@ -310,7 +316,7 @@ static const char *last_lines(const char *text)
 static void put_output(
     struct page *page, const struct drill_trial *trial, size_t run, bool is_whole)
 {
-	const bool is_single = trial->n_runs == 1;
+	const bool is_single = trial->n_runs == 1 && trial->variant != VARIANT_RERUN;
 	const char *output = trial->runs[run].output, *shown;
 
 	/* In plain text, indent this line so that it doesn't look like a heading. */
@@ -319,19 +325,20 @@ static void put_output(
 		if (is_single)
 			page_put(page, PAGE_PARAGRAPH, "The command printed nothing.");
 		else
-			page_put(page, PAGE_PARAGRAPH, "The %s run printed nothing.", ordinal(run));
+			page_put(page, PAGE_PARAGRAPH, "The %s run printed nothing.",
+			    ordinal(trial, run));
 		return;
 	}
 	shown = is_whole ? output : last_lines(output);
 	if (shown == output && is_single)
 		page_put(page, PAGE_PARAGRAPH, "The command printed:");
 	else if (shown == output)
-		page_put(page, PAGE_PARAGRAPH, "The %s run printed:", ordinal(run));
+		page_put(page, PAGE_PARAGRAPH, "The %s run printed:", ordinal(trial, run));
 	else if (is_single)
 		page_put(page, PAGE_PARAGRAPH, "The output of the command ended with these lines:");
 	else
 		page_put(page, PAGE_PARAGRAPH,
-		    "The output of the %s run ended with these lines:", ordinal(run));
+		    "The output of the %s run ended with these lines:", ordinal(trial, run));
 	page_put_lines(page, shown);
 }
 
@@ -413,7 +420,7 @@ static struct heading heading_of(const struct problems *problems, size_t number)
 	for (size_t i = 0; i < drill->n_trials; i++)
 		n_trials += drill_is_in_finding(problems->view, lead, &drill->trials[i]);
 	(void)snprintf(heading.text, sizeof(heading.text), "Problem %zu of %zu: %s (%zu %s)",
-	    number, problems->count, drill_advice(lead)->title, COUNTED(n_trials, "trial"));
+	    number, problems->count, drill_headline(lead), COUNTED(n_trials, "trial"));
 	return heading;
 }
 

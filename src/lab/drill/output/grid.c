@@ -490,7 +490,8 @@ void drill_put_grid(struct page *page, const struct problems *problems)
 	measure(&grid, drill);
 	if (is_in_grid(drill, 0)) {
 		n_faults = put_faults(&grid, drill);
-		explain_faults(page, drill, n_faults);
+		if (!drill_passes(problems->view))
+			explain_faults(page, drill, n_faults);
 	}
 	for (n_first = n_faults; n_first < drill->n_trials && !drill->trials[n_first].change;)
 		n_first++;

@@ -23,6 +23,16 @@ JSON_ROW(put_run, RUN_COLUMNS, const struct drill_run *run)
 	X(TEXT, "detail", difference->detail)
 JSON_ROW(put_difference, DIFFERENCE_COLUMNS, const struct drill_difference *difference)
 
+#define STEP_COLUMNS(X, IF)                                                                        \
+	X(NUMBER, "run", step->run)                                                                \
+	IF(step->n_omitted > 0, NUMBER, "omitted-before", step->n_omitted)                         \
+	X(TEXT, "command", step->command)                                                          \
+	IF(step->has_fault, BOOL, "fault", true)                                                   \
+	IF(step->is_rejected, BOOL, "rejected", true)                                              \
+	IF(step->blame != BLAME_NONE, TEXT, "caused-damage",                                       \
+	    step->blame == BLAME_LIKELY ? "likely" : "yes")
+JSON_ROW(put_step, STEP_COLUMNS, const struct drill_step *step)
+
 #define TRIAL_COLUMNS(X, IF)                                                                       \
 	X(TEXT, "trial", trial->name)                                                              \
 	X(TEXT, "verdict", drill_verdict_name(trial->verdict))                                     \
@@ -41,6 +51,7 @@ JSON_ROW(put_difference, DIFFERENCE_COLUMNS, const struct drill_difference *diff
 	IF(trial->change, BOOL, "fault-met", trial->was_injected)                                  \
 	X(NONEMPTY, "command", trial->command)                                                     \
 	X(LIST, "runs", EACH(trial->n_runs), put_run, &trial->runs[i])                             \
+	X(LIST, "steps", EACH(trial->n_steps), put_step, &trial->steps[i])                         \
 	X(LIST, "differences", EACH(trial->differences.count), put_difference,                     \
 	    &trial->differences.items[i])                                                          \
 	X(APPENDED, "repeat", drill_append_repeat(view, trial, &text))
@@ -56,7 +67,8 @@ JSON_ROW(put_trial, TRIAL_COLUMNS, const struct drill_view *view, const struct d
 	IF(drill_named_guess(lead) >= 0, TEXT, "guess",                                            \
 	    guess_name((enum guess_id)drill_named_guess(lead)))                                    \
 	X(BOOL, "depends-on-guess", drill_depends_on_guess(view, lead) || lead->lapse.lacks_login) \
-	X(TEXT, "title", drill_advice(lead)->title)                                                \
+	X(TEXT, "title", drill_headline(lead))                                                     \
+	X(NONEMPTY, "likely-cause", drill_likely_cause(lead))                                      \
 	X(APPENDED, "advice", drill_append_fix(lead, &text))                                       \
 	X(TEXT, "example", drill_example(lead))                                                    \
 	X(TEXTS, "trials",                                                                         \

@@ -1,6 +1,11 @@
 /* Writes the results of a drill as a text, Markdown, or HTML report. */
 #include "lab/drill/output/private.h"
 
+#include "base/guess.h"
+#include "base/time.h"
+
+#include <stdio.h>
+
 #define VARYING_MAX 3
 #define CAVEATS_MAX 3
 
@@ -121,17 +126,29 @@ static void put_remaining_risk(struct page *page, const struct drill_view *view)
 	page_put(page, PAGE_PARAGRAPH, DRILL_NOT_COMPARED);
 }
 
-/* On a terminal, the problems have scrolled out of view by the time that the banner appears. */
 static void put_problem_titles(struct page *page, const struct drill_view *view)
 {
 	const struct problems problems = drill_find_problems(view);
 
-	for (size_t i = 0; i < problems.count; i++)
-		page_put(page, PAGE_PARAGRAPH, "Problem %zu: %s.", i + 1,
-		    drill_advice(problems.leads[i])->title);
+	for (size_t i = 0; i < problems.count; i++) {
+		const struct drill_trial *lead = problems.leads[i];
+		char line[200];
+
+		if (drill_depends_on_guess(view, lead))
+			(void)snprintf(line, sizeof(line),
+			    "Problem %zu: %s (only if the guess %s is wrong).", i + 1,
+			    drill_headline(lead), guess_name((enum guess_id)lead->guess));
+		else
+			(void)snprintf(
+			    line, sizeof(line), "Problem %zu: %s.", i + 1, drill_headline(lead));
+		/* This keeps the line from being wrapped. */
+		page_quote_command(page, line);
+		page_end_block(page, PAGE_PARAGRAPH);
+	}
 }
 
-static void put_banner(struct page *page, const struct drill_view *view)
+/* Text ends with a banner that lists the problems, because they have scrolled out of view. */
+static void put_banner(struct page *page, const struct drill_view *view, bool is_last)
 {
 	const struct drill *drill = view->drill;
 	struct bytes text = BYTES_INIT;
@@ -150,20 +167,20 @@ static void put_banner(struct page *page, const struct drill_view *view)
 	drill_append_summary(view, &text);
 	page_say(page, "%s", bytes_text(&text));
 	page_banner(page, tone);
-	bytes_clear(&text);
-	drill_append_command(drill, &text);
-	page_say(page, "Command: ");
-	page_quote_command(page, bytes_text(&text));
+	if (!is_last || page->is_screen) {
+		bytes_clear(&text);
+		drill_append_command(drill, &text);
+		page_say(page, "Command: ");
+		page_quote_command(page, bytes_text(&text));
+		page_end_block(page, PAGE_PARAGRAPH);
+		put_guess_count(page, view);
+		put_limits(page, view, n_missed);
+	}
+	if (is_last)
+		put_problem_titles(page, view);
+	page_end_banner(page);
 	page->out->failed = page->out->failed || bytes_failed(&text);
 	bytes_done(&text);
-	page_end_block(page, PAGE_PARAGRAPH);
-	if (page->is_screen && !view->shows_output)
-		put_problem_titles(page, view);
-	put_guess_count(page, view);
-	put_limits(page, view, n_missed);
-	if (drill_passes(view) && drill->n_trials > 0)
-		put_remaining_risk(page, view);
-	page_end_banner(page);
 }
 
 static void put_results(struct page *page, const struct drill_view *view)
@@ -180,12 +197,18 @@ static void put_results(struct page *page, const struct drill_view *view)
 
 void drill_write_page(const struct drill_view *view, struct page_medium medium, struct bytes *out)
 {
+	char date[TIME_TEXT_SIZE];
 	struct page page;
 
 	page_begin(&page, medium, "Drill", out);
 	page.width = page.is_screen ? page.width : SCREEN_COLUMNS;
 	if (!page.is_screen)
-		put_banner(&page, view);
+		put_banner(&page, view, false);
+	if (page.form != PAGE_TEXT)
+		page_put(&page, PAGE_NOTE, "%s, localhsm %s",
+		    time_format(view->now, "%F %R UTC", date), view->version);
+	if (drill_passes(view) && view->drill->n_trials > 0)
+		put_remaining_risk(&page, view);
 	if (view->shows_output) {
 		for (size_t i = 0; i < view->drill->n_trials; i++)
 			drill_put_trial(&page, view, &view->drill->trials[i]);
@@ -198,7 +221,7 @@ void drill_write_page(const struct drill_view *view, struct page_medium medium, 
 		page_put(&page, PAGE_PARAGRAPH,
 		    "Every run received the same standard input. To reproduce a trial, pipe the "
 		    "same input to the drill.");
-	if (page.is_screen)
-		put_banner(&page, view);
+	if (page.form == PAGE_TEXT)
+		put_banner(&page, view, true);
 	page_end(&page);
 }

@@ -55,6 +55,13 @@ void drill_append_untested(const struct drill *drill, struct bytes *out);
 
 /* causes.c */
 enum problem_kind {
+	/* The title of each problem up to PROBLEM_NOT_INJECTED is an inference, not an outcome. */
+	PROBLEM_LAG,
+	PROBLEM_READ,
+	PROBLEM_NOT_COPIED,
+	PROBLEM_IGNORED,
+	PROBLEM_SKIPPED,
+	PROBLEM_GAP,
 	PROBLEM_EXIT_STATUS,
 	PROBLEM_WORDING,
 	PROBLEM_ORDER,
@@ -70,16 +77,11 @@ enum problem_kind {
 	PROBLEM_TIMEOUT,
 	PROBLEM_PASSWORD,
 	PROBLEM_OUTPUT,
-	PROBLEM_LAG,
-	PROBLEM_READ,
 	PROBLEM_DELETED,
 	PROBLEM_DUPLICATE,
 	PROBLEM_SINGLE_COPY,
 	PROBLEM_COVERAGE,
-	PROBLEM_IGNORED,
 	PROBLEM_LEFT_OVER,
-	PROBLEM_SKIPPED,
-	PROBLEM_GAP,
 	PROBLEM_SECOND_RUN,
 	PROBLEM_NO_RETRY,
 	/* The equivalent of PROBLEM_NO_RETRY for a library call. */
@@ -88,7 +90,7 @@ enum problem_kind {
 	PROBLEM_IGNORED_COMMAND,
 	PROBLEM_IGNORED_CALL,
 };
-/* Identifies the cause of a failure. Trials with the same cause are reported as one problem. */
+/* Identifies the cause of a failure. Trials with one cause and headline are one problem. */
 struct cause_key {
 	enum problem_kind cause;
 	enum drill_resource resource;
@@ -96,6 +98,12 @@ struct cause_key {
 };
 /* Infers why a trial failed. The result is meaningless if the trial passed on the first attempt. */
 struct cause_key drill_cause(const struct drill_trial *trial);
+/* Returns a title that states the outcome of a failed trial. */
+const char *drill_headline(const struct drill_trial *trial);
+/* Returns the inferred reason for that outcome, or NULL if the headline needs none. */
+const char *drill_likely_cause(const struct drill_trial *trial);
+/* Returns the first step that is blamed for the trial's damage, or NULL. */
+const struct drill_step *drill_find_blamed(const struct drill_trial *trial);
 /* Returns true if the trial reversed a guess, and had a worse result because of that. */
 bool drill_depends_on_guess(const struct drill_view *view, const struct drill_trial *trial);
 /* Returns the guess that a problem's report names, or -1 if there is none. */
@@ -142,7 +150,11 @@ const char *drill_result_name(const struct drill_trial *trial);
 /* Prints the result of every trial, followed by the legends. */
 void drill_put_grid(struct page *page, const struct problems *problems);
 
+/* steps.c */
+void drill_put_steps(struct page *page, const struct drill_trial *trial);
+
 /* findings.c */
+void drill_put_fault(struct page *page, const struct drill_trial *trial);
 /*
  * Describes a trial in plain text. Appends a one-line summary to 'cause', and the details to
  * 'facts'.

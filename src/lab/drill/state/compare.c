@@ -251,11 +251,14 @@ int drill_state_compare(struct pool *pool, const struct drill_state *baseline,
 	free(only_baseline);
 	free(only_trial);
 	for (const struct known_value *old = baseline->start->values; old; old = old->next) {
+		const struct state_item *item;
+
 		if (!is_lost(&c, old))
 			continue;
 		bytes_append_text(
 		    &c.detail, "is lost. The key material no longer exists on any HSM or in KMS");
-		report(&c, DIFF_LOST, &baseline->start->items[old->item], DAMAGE_LOSS);
+		item = &baseline->start->items[old->item];
+		report(&c, DIFF_LOST, item, DAMAGE_LOSS)->reference = item->reference;
 	}
 	drill_differences_sort(&c.found);
 	*differences = c.found;

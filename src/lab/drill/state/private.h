@@ -186,7 +186,6 @@ void state_item_done(struct state_item *item);
 
 /* names.c */
 
-#define NAME_VARIES "<varies>"
 /*
  * Records a key label or resource name that the tested command chose, and returns a form of it that
  * can be compared between runs. If part of the name varies between runs, that part is replaced with

@@ -20,6 +20,7 @@ static struct drill_difference lost_key = {
 static struct drill_difference second_key = {
     DIFF_DUPLICATED, "the key data", "exists twice, not once", RESOURCE_KEY, DAMAGE_DUPLICATE};
 static struct drill_trial trials[16];
+static struct drill_step steps[16][2];
 static struct drill drill;
 static struct drill_view view;
 static struct bytes out;
@@ -43,7 +44,9 @@ static void setup(void)
 	view = (struct drill_view){.drill = &drill,
 	    .before_only = "localhsm drill",
 	    .after_only = "-- sh 'my script.sh'",
-	    .fail_on = DRILL_SILENT};
+	    .fail_on = DRILL_SILENT,
+	    .now = INT64_C(86400000000),
+	    .version = "1.2.3"};
 	bytes_init(&out);
 }
 
@@ -55,10 +58,14 @@ static void teardown(void)
 static struct drill_trial *add(
     const char *name, size_t change, enum trial_fault fault, enum drill_verdict verdict)
 {
+	struct drill_step *step = steps[drill.n_trials];
 	struct drill_trial *trial = &trials[drill.n_trials++];
 	bool has_failed = verdict == DRILL_RECOVERED || verdict == DRILL_STUCK;
 
+	step[0] = (struct drill_step){changes[change].command, 1, .has_fault = true};
 	*trial = (struct drill_trial){.name = name,
+	    .steps = step,
+	    .n_steps = 1,
 	    .change = &changes[change],
 	    .fault = fault,
 	    .guess = -1,
@@ -78,6 +85,7 @@ static void add_guess(enum drill_verdict verdict)
 
 	trial->change = NULL;
 	trial->command = NULL;
+	trial->n_steps = 0;
 	trial->guess = GUESS_TRUSTED_RSA;
 }
 
@@ -139,7 +147,7 @@ START_TEST(problems_are_grouped_by_cause_and_sorted_by_severity)
 	text = find(text,
 	    "Problem 2 of 3: The command's change isn't applied to every HSM (2 trials)\n\n"
 	    "  Trial         user-create:1:lost-write (silent)\n"
-	    "  Request       cloudhsm-cli user create --username alice\n");
+	    "  First run     cloudhsm-cli user create --username alice\n");
 	text = find(text, "  Outcome       The command exited with status 0.\n"
 			  "  Final state   The user <alice> is on 2 of 3 HSMs.\n"
 			  "  Other trials  user-create:2:lost-write\n"
@@ -214,9 +222,11 @@ START_TEST(guess_is_blamed_only_if_it_makes_a_trial_worse)
 	    "  +REFUSAL_TEXTS         1  STUCK#1\n  +CLI_EXIT_STATUS       2  LOST#2\n");
 	text = find(page(PAGE_TEXT), "These failures occurred only when");
 	text = find(text, "Other trials  user-create:1:killed+REFUSAL_TEXTS\n");
-	text = find(find(text, "\nProblems that could occur if"), "Problem 2 of 2: ");
+	text = find(find(text, "\nProblems that could occur if"), "Problem 2 of 3: ");
 	text = find(text, "CreateHsm:1:killed+CLI_EXIT_STATUS (lost)\n");
-	find(text, "Other trials  user-create:1:killed+CLI_EXIT_STATUS\n");
+	text = find(text, "Likely cause  The command relies on the exit status of cloudhsm-cli.\n");
+	find(find(text, "Problem 3 of 3: The command reports success, but its result is wrong"),
+	    "(only if the guess CLI_EXIT_STATUS is wrong).\n");
 }
 END_TEST
 
@@ -317,6 +327,29 @@ START_TEST(user_text_is_escaped_in_every_format)
 }
 END_TEST
 
+START_TEST(text_ends_with_the_headline_and_the_problems)
+{
+	static const char end[] =
+	    "\nDrill failed: the command produced a wrong result in 3 of 7 trials.\n"
+	    "  Problem 1: The command destroys the only copy of a key.\n"
+	    "  Problem 2: The command's change isn't applied to every HSM.\n"
+	    "  Problem 3: The command can't resume after a failure.";
+
+	add_each_verdict();
+	ck_assert_uint_le(strlen(find(page(PAGE_TEXT), end)), sizeof(end));
+}
+END_TEST
+
+START_TEST(pass_has_its_caveats_below_the_banner_and_no_legend_of_faults)
+{
+	add("user-create:1:killed", 0, TRIAL_KILLED, DRILL_SAME);
+	find(find(find(find(page(PAGE_HTML), "Drill passed"), "</div>"),
+		 "1970-01-02 00:00 UTC, localhsm 1.2.3"),
+	    "The drill never tests connecting");
+	ck_assert_ptr_null(strstr(page(PAGE_TEXT), "is killed right after"));
+}
+END_TEST
+
 START_TEST(json_has_each_trial_with_its_cause)
 {
 	struct json_writer writer;
@@ -338,6 +371,8 @@ START_TEST(json_has_each_trial_with_its_cause)
 	    "\"change\":{\"kind\":\"user-create\",\"ordinal\":1,\"subject\":\"alice\"},"
 	    "\"fault-met\":true,\"command\":\"cloudhsm-cli user create --username alice\","
 	    "\"runs\":[{\"status\":0,\"timed-out\":false,\"output\":\"first\\n\"}],"
+	    "\"steps\":[{\"run\":1,\"command\":\"cloudhsm-cli user create --username alice\","
+	    "\"fault\":true}],"
 	    "\"differences\":[{\"kind\":\"inconsistent\",\"subject\":\"the user <alice>\","
 	    "\"detail\":\"is on 2 of 3 HSMs\"}],"
 	    "\"repeat\":\"localhsm drill --only user-create:1:lost-write -- sh 'my script.sh'\"}");
@@ -367,6 +402,8 @@ int main(void)
 	tcase_add_test(tests, problem_names_its_guess_and_the_probe_script);
 	tcase_add_test(tests, report_mentions_skipped_missed_and_timed_out_trials);
 	tcase_add_test(tests, user_text_is_escaped_in_every_format);
+	tcase_add_test(tests, text_ends_with_the_headline_and_the_problems);
+	tcase_add_test(tests, pass_has_its_caveats_below_the_banner_and_no_legend_of_faults);
 	tcase_add_test(tests, json_has_each_trial_with_its_cause);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
