@@ -500,8 +500,16 @@ static void write_details(struct bytes *text)
 	    "process never recovered. The report shows a stuck trial as 'hang' if the command "
 	    "timed out, and as 'damage' if a resource was duplicated, deleted, or made "
 	    "inaccessible. The result 'silent' means that the command reported success, but the "
-	    "final state is wrong, an output file is missing or empty, or a failed operation was "
-	    "ignored. The result 'lost' means that the command destroyed the last copy of a key.",
+	    "final state is wrong, an output file is missing or empty, or an operation was "
+	    "skipped. The result 'lost' means that the command destroyed the last copy of a key. "
+	    "JSON reports 'hang' and 'damage' as 'stuck', and a trial whose fault was never "
+	    "injected ('missed') as 'same'.",
+
+	    "For each problem, the report lists the changes of every run and the fault, and marks "
+	    "the request that caused a loss or a duplicate. The mark says 'likely' unless the "
+	    "request names the resource. A long list is shortened around the fault and the mark. "
+	    "In JSON, the list is the field 'steps', in which run 0 is the first run of a '+rerun' "
+	    "trial.",
 
 	    "A process that uses a CloudHSM library has never recovered if it ends with three or "
 	    "more failed calls after the fault, and the command exits with status 0 or times out "
@@ -527,10 +535,11 @@ static void write_details(struct bytes *text)
 	    "where NAME identifies the guess. The report has a separate section for the problems "
 	    "that these trials find.",
 
-	    "If a trial finds no damage, the drill repeats the trial under different conditions. A "
-	    "suffix on the name of each repeated trial identifies the condition that changed. An "
-	    "uppercase suffix is the name of a guess. A trial with an uppercase suffix simulates "
-	    "what happens if that guess is wrong. The suffix '+at-once' means that the drill "
+	    "If a trial finds no damage, the drill repeats the trial under different conditions. "
+	    "These "
+	    "extra trials have a suffix on their names. An uppercase suffix names a guess, and the "
+	    "trial simulates what happens if that guess is wrong. The suffix '+at-once' means that "
+	    "the drill "
 	    "reruns the failed command immediately, without waiting for background operations to "
 	    "finish. The suffix '+rerun' means that the drill first lets the command succeed, and "
 	    "then runs it again with a fault in a read request.",
@@ -543,13 +552,10 @@ static void write_details(struct bytes *text)
 	    "default, the command doesn't have to wait for new HSMs and clusters to become ready. "
 	    "To simulate those delays, run 'localhsm set lag realistic' before the drill.",
 
-	    "If a fault causes the command to destroy the last copy of a key, the drill reports "
-	    "the key as lost. Some commands export keys and then delete them. A fault might cause "
-	    "the command to delete a key without exporting it. To detect this kind of loss, the "
-	    "drill checks whether the command exported fewer keys than in the baseline. The drill "
-	    "also checks for the output files that the command normally writes to the working "
-	    "directory. If one of those files is missing or empty after the command reports "
-	    "success, the trial fails.",
+	    "If a command exports keys and then deletes them, a key is lost if the command "
+	    "exported fewer keys than in the baseline. A trial also fails if the command reports "
+	    "success, but a file that it normally writes to the working directory is missing or "
+	    "empty.",
 
 	    "The drill also checks that the command doesn't lose a password that it sets. The "
 	    "drill searches for the password in temporary files, and in the directories that it "
@@ -561,26 +567,12 @@ static void write_details(struct bytes *text)
 	    "looking at whether the command's last login as that admin succeeded.",
 
 	    "The drill isn't a sandbox, so use it only with commands that you trust. Each trial "
-	    "has "
-	    "a private copy of your estate and client configuration. It also has copies of the "
-	    "working directory, your home directory, the directory that contains your script, and "
-	    "the targets of the symbolic links in those directories. All trials share the rest of "
-	    "the file system, and changes to it are not undone. For example, the drill doesn't "
-	    "copy "
-	    "/etc, /var, or the directories of other scripts that your script calls. If the system "
-	    "allows mount namespaces, the private copies normally appear at the same paths as the "
-	    "originals, so you can use absolute paths.",
-
-	    "By default, mount namespaces aren't allowed on Ubuntu 24.04 or inside Docker "
-	    "containers. In those environments, the drill rewrites paths in the command's "
-	    "arguments and environment variables so that they point to the copies. A hard-coded "
-	    "path still leads to the original. The drill uses Landlock, a Linux security feature, "
-	    "to block writes to the originals where it can. It also compares your files after "
-	    "each run, and stops if the command might have changed your estate, or a file in the "
-	    "working, home, or script directory. If the original target of a link changes, the "
-	    "drill only warns. A large directory is copied only in part. The drill warns about "
-	    "the rest before the first run, and lists it in the report. For the limits of each "
-	    "kind of protection, see localhsm-environment(7).",
+	    "has copies of your estate, client configuration, working directory, home directory, "
+	    "and script's directory, and of the targets of their symbolic links. All trials share "
+	    "the rest of the file system, including the directories of other scripts that your "
+	    "script calls, and changes to it are not undone. Without mount namespaces, which "
+	    "Ubuntu 24.04 and Docker don't allow by default, a hard-coded path leads to the "
+	    "original. For the limits of the protection, see localhsm-environment(7).",
 
 	    "The drill doesn't inject faults into connecting, logging out, generating random "
 	    "numbers, reading attributes, or changing and deleting session keys. A passing result "

@@ -59,8 +59,7 @@ static inline const char *trial_fault_name(enum trial_fault fault)
  * - The request type
  * - Five flags, for an API call, a read-only request, a cryptographic operation, an applied change,
  *   and an injected fault
- * - The ID of the journal entry
- * - The reference of the deleted key, or 0
+ * - The ID of the journal entry, a space, and the reference of the deleted key or 0
  * - The program name
  * - The name of the affected resource
  */

@@ -120,7 +120,7 @@ static void end_change(const struct trial_change *change, bool is_made)
 {
 	char fields[FIELDS_SIZE];
 
-	(void)snprintf(fields, sizeof(fields), "%.64s\t%d\t%d\t%d\t%d\t%d\t%" PRId64 "\t%" PRIu64,
+	(void)snprintf(fields, sizeof(fields), "%.64s\t%d\t%d\t%d\t%d\t%d\t%" PRId64 " %" PRIu64,
 	    change->kind, change->is_call, change->is_read, change->is_operation, is_made,
 	    change->fault != TRIAL_NO_FAULT, change->entry, change->deleted_key);
 	append_line(TRIAL_CHANGES, fields, change->subject);

@@ -23,7 +23,6 @@ enum change_column {
 	IS_MADE,
 	HAS_FAULT,
 	ENTRY,
-	DELETED_KEY,
 	PROGRAM,
 	SUBJECT,
 	COLUMNS
@@ -95,9 +94,10 @@ static const struct journal_command *find_command(
 	return NULL;
 }
 
+/* The library of an older release doesn't log the reference. */
 static uint64_t deleted_key(char *const columns[COLUMNS])
 {
-	return strtoull(columns[DELETED_KEY], NULL, 10);
+	return strtoull(columns[ENTRY] + strcspn(columns[ENTRY], " "), NULL, 10);
 }
 
 static const char *describe(

@@ -37,13 +37,13 @@ class KnownFaultsTest(DrillCase):
                               "report.md").data
         self.assertEqual([[(step["run"], step["command"].split()[2], step.get("caused-damage"))
                            for step in trial["steps"]] for trial in data["trials"]], [
-            [(1, "delete", None), (1, "set-attribute", None), (2, "delete", "yes")],
+            [(1, "delete", None), (1, "set-attribute", None), (2, "delete", "yes"), (2, "set-attribute", None)],
             [(1, "delete", None), (1, "set-attribute", "likely"), (1, "generate-symmetric", None)]])
         self.assertEqual([(finding["title"], finding.get("likely-cause")) for finding in data["findings"]],
                          [("A rerun deletes the only copy of a key", None),
                           ("The command's change isn't applied to every HSM", None)])
         self.assertRegex(self.estate.read("report.md").decode(),
-                         r"Second run.*key delete --filter attr.label=kek.*\n.*caused the loss.*\n.*Outcome.*\n"
+                         r"Second run.*key delete --filter attr.label=kek.*\n.*caused the loss.*\n(.*\n){3}"
                          r".*Final state.* is lost.*\n.*Fix")
 
     def test_long_list_of_steps_is_shortened_around_the_fault(self):

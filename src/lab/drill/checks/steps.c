@@ -63,19 +63,27 @@ static enum drill_blame blame_step(
 	return has_word(damage->subject, step->subject, '"') ? BLAME_CERTAIN : BLAME_NONE;
 }
 
-/* Blames the last request that names the damaged resource, or else the last one of its type. */
+/*
+ * Blames the last request that names the damaged resource. Without one, a duplicate is blamed on a
+ * repetition of the faulted command line, and otherwise the last suspect is blamed.
+ */
 static void blame(struct drill_trial *trial, const struct drill_difference *damage)
 {
 	enum drill_blame best = BLAME_NONE;
 	struct drill_step *cause = NULL;
+	bool was_repeated = false;
 
 	for (size_t i = 0; i < trial->n_steps; i++) {
 		struct drill_step *step = &trial->steps[i];
 		const enum drill_blame found = blame_step(step, damage);
+		const bool repeats = damage->damage == DAMAGE_DUPLICATE && trial->command &&
+				     !step->has_fault && strcmp(step->command, trial->command) == 0;
 
-		if (found != BLAME_NONE && found >= best) {
+		if (found > best ||
+		    (found != BLAME_NONE && found == best && repeats >= was_repeated)) {
 			cause = step;
 			best = found;
+			was_repeated = repeats;
 		} else if (cause && damage->reference && step->deleted_key &&
 			   deletes_copy(trial, step)) {
 			cause = step;

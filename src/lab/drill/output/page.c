@@ -141,8 +141,11 @@ static void put_problem_titles(struct page *page, const struct drill_view *view)
 		else
 			(void)snprintf(
 			    line, sizeof(line), "Problem %zu: %s.", i + 1, drill_headline(lead));
-		/* This keeps the line from being wrapped. */
-		page_quote_command(page, line);
+		/* A log gets exactly one line for each problem, like an unwrapped command. */
+		if (page->is_screen)
+			page_say(page, "%s", line);
+		else
+			page_quote_command(page, line);
 		page_end_block(page, PAGE_PARAGRAPH);
 	}
 }

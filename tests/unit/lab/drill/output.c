@@ -171,6 +171,7 @@ START_TEST(every_format_numbers_the_problems_alike_and_links_to_them)
 	find(page(PAGE_TEXT), last);
 	bytes_clear(&out);
 	drill_write_page(&view, (struct page_medium){PAGE_TEXT, SCREEN_COLUMNS}, &out);
+	screen_wrap(&out, SCREEN_COLUMNS, false);
 	find(find(bytes_text(&out), last), "Problem 3: The command can't resume");
 	find(find(page(PAGE_MARKDOWN), last),
 	    "stuck [#3](#problem-3-of-3-the-command-cant-resume-after-a-failure-1-trial)");
