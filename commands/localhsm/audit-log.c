@@ -22,7 +22,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum option { OPT_CLUSTER_ID, OPT_HSM_ID, OPT_SINCE, OPT_LIMIT, OPT_OUTPUT };
+enum option {
+	OPT_CLUSTER_ID,
+	OPT_HSM_ID,
+	OPT_USERNAME,
+	OPT_KEY,
+	OPT_FAILED,
+	OPT_SINCE,
+	OPT_LIMIT,
+	OPT_OUTPUT
+};
 
 static const struct option_choice formats[] = {FORMATS_BASIC};
 
@@ -46,6 +55,17 @@ static const struct option_spec options[] = {
 		    "cluster's HSMs, even deleted ones",
 	    .flags = OPTION_NOT_EMPTY,
 	},
+    [OPT_USERNAME] = {.name = "username",
+	.type = OPTION_STRING,
+	.flags = OPTION_NOT_EMPTY,
+	.help = "Print only the events that this user caused, or that affected this user"},
+    [OPT_KEY] = {.name = "key",
+	.type = OPTION_STRING,
+	.flags = OPTION_NOT_EMPTY,
+	.help = "Print only the events of the key with this key reference or label"},
+    [OPT_FAILED] = {.name = "failed",
+	.type = OPTION_FLAG,
+	.help = "Print only failed logins and rejected quorum approvals"},
     [OPT_SINCE] = SINCE_OPTION("events"),
     [OPT_LIMIT] = {.name = "limit",
 	.type = OPTION_U64,
@@ -58,6 +78,8 @@ static const struct option_spec options[] = {
 
 static const struct example examples[] = {
     {"Print the logs of all HSMs, if you have only one cluster", "audit-log"},
+    {"Find out who deleted a key", "audit-log --key 0x0000000050f8dbb8 --output text"},
+    {"Find out why a user can't log in", "audit-log --username alice --failed --output text"},
     {"Print the log of one HSM", "audit-log --cluster-id <CLUSTER_ID> --hsm-id <HSM_ID>"},
     {"Print the 20 most recent events from the last hour", "audit-log --since 1h --limit 20"},
 };
@@ -145,52 +167,60 @@ static int reply_event(struct reply *reply, const struct audit_event *event, str
 }
 
 /* The columns are fixed, so that one long name does not widen all rows. */
-#define ROW "%-8s  %-15s  %-8s %-26s %-10s %s"
+#define ROW "%-19s  %-15s  %-8s  %-6s  %s"
+
+static void put_part(struct bytes *row, const char *before, const char *text, const char *after)
+{
+	if (*text != '\0')
+		bytes_append_format(row, "%s%s%s", before, text, after);
+}
 
 static void put_row(const struct audit_event *event, struct bytes *out)
 {
+	const struct audit_details *details = &event->details;
 	const bool is_red = event->has_failed && output_is_terminal();
-	char time[TIME_TEXT_SIZE], subject[USERNAME_MAX + 1], row[256];
+	struct bytes row = BYTES_INIT;
+	char time[TIME_TEXT_SIZE];
 
-	(void)snprintf(subject, sizeof(subject), "%s", *event->username ? event->username : "-");
-	if (event->type == AUDIT_KEY_DETAILS)
-		(void)snprintf(subject, sizeof(subject), "0x%" PRIx64,
-		    event->secret_handle | event->public_handle);
-	else if (event->quorum.value)
-		(void)snprintf(subject, sizeof(subject), "%s=%u",
-		    quorum_service_name(event->quorum.service), event->quorum.value);
-	(void)snprintf(row, sizeof(row), ROW, time_format(event->at, "%T", time), event->hsm_id,
-	    *event->actor ? event->actor : "-", event->what, subject,
-	    event->has_failed ? "failed" : "ok");
+	bytes_append_format(&row, ROW, time_format(event->at, "%F %T", time), event->hsm_id,
+	    *event->actor ? event->actor : "-", event->has_failed ? "failed" : "ok", details->what);
+	put_part(&row, " ", details->subject, "");
+	put_part(&row, *details->subject ? " for key " : " ", details->key, "");
+	put_part(&row, " (", details->label, ")");
+	put_part(&row, ": ", details->reason, "");
 	bytes_append_format(out, "\n%s", is_red ? screen_colour(PAGE_BAD) : "");
-	visible_append_line(out, row);
+	visible_append_line(out, bytes_text(&row));
 	bytes_append_text(out, is_red ? SCREEN_PLAIN : "");
+	out->failed = out->failed || row.failed;
+	bytes_done(&row);
 }
 
-static void put_table(const struct audit_event *events, size_t count, struct bytes *out)
+static void put_table(const struct audit_log *log, struct bytes *out)
 {
-	char day[TIME_TEXT_SIZE];
-
-	bytes_append_format(out, ROW, "TIME", "HSM", "USER", "WHAT", "SUBJECT", "RESULT");
-	for (size_t i = 0; i < count; i++) {
-		if (i == 0 || events[i].at / USEC_PER_DAY != events[i - 1].at / USEC_PER_DAY)
-			bytes_append_format(out, "\n%s", time_format(events[i].at, "%F UTC", day));
-		put_row(&events[i], out);
-	}
+	bytes_append_format(out, ROW, "TIME (UTC)", "HSM", "USER", "RESULT", "EVENT");
+	for (size_t i = 0; i < log->count; i++)
+		put_row(&log->events[i], out);
 }
 
-/* Moves the events to print to the front. The clock may have been set back between any two. */
-static size_t choose(struct audit_event *events, size_t count, int64_t since, uint64_t limit)
+/* Points out the events that a filter can't find, because the log doesn't have the name. */
+static void explain_no_match(struct command_context *context, const struct audit_query *query)
 {
-	size_t first = count;
+	struct bytes command = BYTES_INIT;
 
-	for (size_t i = count; i-- > 0 && count - first < limit;) {
-		if (events[i].at >= since)
-			events[--first] = events[i];
-	}
-	if (first > 0)
-		memmove(events, events + first, (count - first) * sizeof(*events));
-	return count - first;
+	bytes_append_format(&command, "\n  localhsm audit-log %s --output text %s",
+	    query->cluster_id, query->key ? "| grep 'key deleted'" : "--failed");
+	if (query->key)
+		context_warn_lines_after(context,
+		    "No event matches. A label is known only while the cluster or one of its "
+		    "backups has the key, so specify a deleted key by its reference. To list the "
+		    "deleted keys, run:",
+		    bytes_text(&command));
+	else if (query->username)
+		context_warn_lines_after(context,
+		    "No event matches. If a login names a user who doesn't exist, the log shows "
+		    "'...' instead of the name. To list all failures, run:",
+		    bytes_text(&command));
+	bytes_done(&command);
 }
 
 static int check(const struct args *args, struct error *err)
@@ -204,38 +234,43 @@ static int run(struct command_context *context, const struct args *args, struct 
     struct error *err)
 {
 	struct app *app = context->app;
-	struct audit_event *events = NULL;
-	size_t count = 0;
-	const char *cluster_id = args_text(args, OPT_CLUSTER_ID);
+	struct audit_query query = {.cluster_id = args_text(args, OPT_CLUSTER_ID),
+	    .hsm_id = args_text(args, OPT_HSM_ID),
+	    .username = args_text(args, OPT_USERNAME),
+	    .key = args_text(args, OPT_KEY),
+	    .limit = args_number(args, OPT_LIMIT, UINT64_MAX),
+	    .wants_only_failures = args_has(args, OPT_FAILED),
+	    .wants_details = output_is_text(args)};
 	struct cluster_choice choice;
 	struct log_gap gap = {.exists = false};
+	struct audit_log log;
 	struct output output;
-	int64_t since = 0, first;
-	int rc = cluster_choose(app->host.estate, "--cluster-id", &choice, &cluster_id, err);
+	int rc = cluster_choose(app->host.estate, "--cluster-id", &choice, &query.cluster_id, err);
 
 	if (rc == 0 && args_has(args, OPT_SINCE))
-		rc = lab_since_read(args_text(args, OPT_SINCE), estate_now(app->host.estate), &since, err);
+		rc = lab_since_read(
+		    args_text(args, OPT_SINCE), estate_now(app->host.estate), &query.since, err);
 	if (rc == 0)
-		rc = estate_audit_log(app->host.estate, cluster_id, args_text(args, OPT_HSM_ID),
-		    &events, &count, err);
+		rc = estate_audit_log(app->host.estate, &query, &log, err);
 	if (rc != 0)
 		return rc;
 	/* No session key comes before the first login. */
-	first = count > 0 ? events[0].at : INT64_MAX;
-	rc = estate_log_gap(app->host.estate, first > since ? first : since, &gap, err);
-	count = choose(events, count, since, args_number(args, OPT_LIMIT, UINT64_MAX));
+	rc = estate_log_gap(
+	    app->host.estate, log.begun > query.since ? log.begun : query.since, &gap, err);
 	output = output_begin(args, reply);
 	if (output.format == OUTPUT_JSON) {
 		reply_array(reply, "events");
-		for (size_t i = 0; rc == 0 && i < count; i++)
-			rc = reply_event(reply, &events[i], err);
+		for (size_t i = 0; rc == 0 && i < log.count; i++)
+			rc = reply_event(reply, &log.events[i], err);
 		reply_end(reply);
 	} else {
-		put_table(events, count, &output.text);
+		put_table(&log, &output.text);
 	}
+	if (log.count == 0)
+		explain_no_match(context, &query);
 	log_gap_reply(context, output.format == OUTPUT_JSON ? reply : NULL, &gap, "Session keys");
 	output_end(&output, reply);
-	free(events);
+	free(log.events);
 	return rc;
 }
 
@@ -247,9 +282,21 @@ const struct command command_audit_log = {
 	"successful and failed logins, logouts, and commands that manage users, keys, quorum "
 	"authentication, and mutual TLS. It never contains secrets. An HSM's log is kept after "
 	"the HSM is deleted.\n\n"
-	"On a terminal, events are grouped by date. Each line shows the time, the HSM, the user "
-	"who ran the command, the action, the affected user or key, and the result.",
+	"Text output has one line for each event, with the time, the HSM, the user who ran the "
+	"command, the result, and the action. The line also says why a login failed, and shows a "
+	"key's label if the cluster or one of its backups still has the key. An admin can unlock "
+	"a locked user with 'cloudhsm-cli user change-password'.",
     .details =
+	"AWS's own log, which the JSON output imitates, lacks some of these facts. It identifies "
+	"a key only by its handle, never by its label. It doesn't name the user who ran a key "
+	"command. It has the same response for a wrong role as for an unknown user, and doesn't "
+	"say whether a rejected user had a wrong password, lacked MFA, or was locked. It doesn't "
+	"mark the failure that locks a user out.\n\n"
+	"localhsm derives these facts from the user's other events and the HSM's current "
+	"contents. If those allow several reasons, the line names all of them. This can happen if "
+	"the user has MFA, or if the HSM was restored from a backup in which the user might have "
+	"been locked. Each HSM counts failed logins separately, so a user is locked on one HSM at "
+	"a time. A label is the key's latest label, not its label at the time of the event.\n\n"
 	"In JSON output, each event has a timestamp in milliseconds since the Unix epoch, an HSM "
 	"ID, and a message in AWS's format. To print only the messages, pipe the output through "
 	"jq -r '.data.events[].message'. Each HSM numbers its events consecutively, starting at "

@@ -189,9 +189,12 @@ struct status_event {
 	int64_t at;
 	char source[RESOURCE_ID_MAX + 1]; /* The cluster ID, or the Region for an API call. */
 	char what[64];                    /* An action such as "user created" or "CreateHsm". */
-	char subject[64]; /* The affected username, key reference, or resource ID. */
-	/* The user who performed the action, and the current label of the affected key. */
-	char actor[64], label[KEY_LABEL_SIZE];
+	char subject[64];                 /* The affected username or resource ID. */
+	char actor[64];                   /* The user who performed the action. */
+	char key[KEY_REFERENCE_SIZE], label[KEY_LABEL_SIZE]; /* See struct audit_details. */
+	/* The number of identical events that this one stands for. 'at' is the newest one's time. */
+	unsigned count;
+	bool may_be_more; /* True if 'count' is a lower bound, because the log is too long. */
 	/*
 	 * 'hsms' is the number of HSMs that recorded this event in their audit logs. 'missed' is
 	 * the number of HSMs that existed at the time but didn't record it.

@@ -7,6 +7,7 @@
 
 #include "base/attributes.h"
 #include "localhsm/estate.h"
+#include "localhsm/key.h"
 #include "localhsm/quorum.h"
 #include "localhsm/user.h"
 
@@ -27,6 +28,15 @@ struct audit_quorum {
 
 #define AUDIT_WHAT_SIZE 40
 
+/* Describes an event for people. Strings that don't apply are empty. */
+struct audit_details {
+	char what[AUDIT_WHAT_SIZE];     /* An action such as "user created" or "login as admin". */
+	char subject[USERNAME_MAX + 1]; /* The affected user, or a new quorum value: "user=2". */
+	/* The affected key. The label is known if the cluster or one of its backups has the key. */
+	char key[KEY_REFERENCE_SIZE], label[KEY_LABEL_SIZE];
+	const char *reason; /* Why the command failed. This is a static string. */
+};
+
 struct audit_event {
 	char hsm_id[RESOURCE_ID_MAX + 1];
 	int64_t at;        /* microseconds since 1970, by the estate's clock */
@@ -37,21 +47,36 @@ struct audit_event {
 	enum audit_log_type type;
 	char username[USERNAME_MAX + 1]; /* AUDIT_USER_DETAILS */
 	enum user_role role;
-	/* For people: "user created" or "login", and who gave the command; "" if no user did. */
-	char what[AUDIT_WHAT_SIZE], actor[USERNAME_MAX + 1];
+	char actor[USERNAME_MAX + 1]; /* The user who ran the command, or "" if no user did. */
+	struct audit_details details; /* Valid only if the query asked for details. */
 	bool has_failed;
 	struct audit_quorum quorum;
 	/* AUDIT_KEY_DETAILS; of a quorum's token, secret_handle is the key that it is for, or 0 */
 	uint64_t secret_handle, public_handle;
 };
 
+/* Selects events from a cluster's audit logs. A NULL string matches all events. */
+struct audit_query {
+	const char *cluster_id, *hsm_id;
+	const char *username; /* The user who ran the command, or whom it affected. */
+	const char *key;      /* A key's label, or its reference in hexadecimal or decimal. */
+	int64_t since;
+	uint64_t limit; /* Only this many of the newest matching events are returned. */
+	bool wants_only_failures, wants_details;
+};
+
+struct audit_log {
+	struct audit_event *events; /* In the order in which they were logged. Free this array. */
+	size_t count;
+	int64_t begun; /* The time of the first event, matching or not, or INT64_MAX if none. */
+};
+
 /*
- * The events of a cluster's HSMs, those too that are gone, or of one of them (hsm_id, or NULL), in
- * the order in which they came; *events is for free(). ERR_LAB for a cluster or an HSM that has none:
- * there never was one, or it is of a time before this version.
+ * Reads the logs of a cluster's HSMs, including deleted ones. Returns ERR_LAB if the cluster or the
+ * HSM has no log.
  */
-MUST_CHECK int estate_audit_log(struct estate *estate, const char *cluster_id, const char *hsm_id,
-    struct audit_event **events, size_t *count, struct error *err);
+MUST_CHECK int estate_audit_log(struct estate *estate, const struct audit_query *query,
+    struct audit_log *log, struct error *err);
 
 /* "CN_CRYPTO_OFFICER (2)" */
 const char *audit_user_type(enum user_role role);

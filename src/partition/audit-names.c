@@ -102,8 +102,7 @@ void audit_describe(int opcode, int response, char what[AUDIT_WHAT_SIZE])
 	const char *name = strchr(audit_opcode_text(opcode), '_');
 
 	name = name ? name + 1 : "";
-	(void)snprintf(what, AUDIT_WHAT_SIZE, "%.*s%s", (int)strcspn(name, " "), name,
-	    response == AUDIT_NO_SUCH_USER ? ": no such user" : "");
+	(void)snprintf(what, AUDIT_WHAT_SIZE, "%.*s", (int)strcspn(name, " "), name);
 	for (char *at = what; *at != '\0'; at++)
 		*at = (char)(*at == '_' ? ' ' : tolower((unsigned char)*at));
 	if (change)

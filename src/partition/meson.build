@@ -2,6 +2,7 @@
 
 sources = files(
   'audit.c',
+  'audit-details.c',
   'audit-names.c',
   'certificate.c',
   'check.c',

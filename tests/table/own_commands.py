@@ -26,6 +26,7 @@ WORDS = {
 OWN_VALUES = {
     "output": "the formats", "fail-on": "the verdicts", "hsm-type": "only up makes a Luna",
     "number": "the bounds of each quota", "name": "a cluster's, or a shared estate's",
+    "key": "an approver's key file, or a key in an HSM",
 }
 AS_TEXT = {"LOCALHSM_OUTPUT": "text"}
 # Matches a suggested command. These lines are never wrapped, so that users can copy them.

@@ -3,13 +3,15 @@
 
 #include "base/error.h"
 #include "base/guess.h"
-#include "partition/audit-names.h"
+#include "base/text.h"
+#include "partition/audit-details.h"
 #include "store/rows/audit.h"
 #include "localhsm/cluster-name.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 static void show(const struct audit_row *row, struct audit_event *event)
 {
@@ -29,21 +31,72 @@ static void show(const struct audit_row *row, struct audit_event *event)
 		event->quorum = audit_quorum_unpack(row->public_handle);
 	if (event->quorum.is_known || strstr(event->opcode, "LOCALHSM_"))
 		guess_record(GUESS_AUDIT_NAMES);
-	audit_describe(row->opcode, row->response, event->what);
 	memcpy(event->hsm_id, row->hsm_id, sizeof(event->hsm_id));
 	memcpy(event->username, row->username, sizeof(event->username));
 }
 
-/* Any earlier event of the session knows who is logged in. */
-static const char *find_actor(const struct audit_row *rows, const struct audit_event *events, size_t at)
+/* Returns the user who ran the command. Some events name that user only through their session. */
+static const char *find_actor(const struct audit_row *rows, size_t at)
 {
-	if (audit_names_actor(rows[at].opcode))
-		return rows[at].username;
-	for (size_t i = at; rows[at].session != 0 && i-- > 0;) {
-		if (rows[i].session == rows[at].session && rows[i].partition == rows[at].partition)
-			return events[i].actor;
+	for (size_t i = at + 1; i-- > 0 && (i == at || rows[at].session != 0);) {
+		if (rows[i].session == rows[at].session &&
+		    rows[i].partition == rows[at].partition && audit_names_actor(rows[i].opcode))
+			return rows[i].username;
 	}
 	return "";
+}
+
+static bool is_reference_of(const char *text, uint64_t key)
+{
+	char *end = NULL;
+
+	return strtoull(text, &end, starts_with(text, "0x") ? 16 : 10) == key && *end == '\0';
+}
+
+/* Appends the event at rows[at] to the log if it matches the query. */
+static int add_if_matching(struct audit_reader *reader, const struct audit_query *query,
+    const struct audit_row *rows, size_t at, struct audit_log *log, struct error *err)
+{
+	const struct audit_row *row = &rows[at];
+	struct audit_event *event = &log->events[log->count];
+	int rc = 0;
+
+	if (row->at < query->since || (query->key && audit_key_of(row) == 0) ||
+	    (query->wants_only_failures && row->response == AUDIT_SUCCESS))
+		return 0;
+	show(row, event);
+	(void)snprintf(event->actor, sizeof(event->actor), "%s", find_actor(rows, at));
+	if (query->username && strcasecmp(query->username, event->actor) != 0 &&
+	    strcasecmp(query->username, event->username) != 0)
+		return 0;
+	if (query->wants_details || query->key)
+		rc = audit_read_details(reader, row, &event->details, err);
+	log->count += !query->key || is_reference_of(query->key, audit_key_of(row)) ||
+		      strcmp(query->key, event->details.label) == 0;
+	return rc;
+}
+
+/* Searches from the newest event backward, so that a limit avoids looking up older details. */
+static int select_events(struct store *store, const struct audit_query *query,
+    const struct audit_row *rows, size_t count, struct audit_log *log, struct error *err)
+{
+	struct audit_reader reader = {.store = store};
+	int rc = 0;
+
+	log->begun = count > 0 ? rows[0].at : INT64_MAX;
+	log->events = calloc(count + 1, sizeof(*log->events));
+	if (!log->events)
+		return error_raise(err, ERR_MEMORY);
+	for (size_t i = count; rc == 0 && i-- > 0 && log->count < query->limit;)
+		rc = add_if_matching(&reader, query, rows, i, log, err);
+	audit_reader_done(&reader);
+	for (size_t i = 0; i < log->count / 2; i++) {
+		const struct audit_event newer = log->events[i];
+
+		log->events[i] = log->events[log->count - 1 - i];
+		log->events[log->count - 1 - i] = newer;
+	}
+	return rc;
 }
 
 /* Explains why there is no log. Must be called inside a transaction. */
@@ -71,32 +124,25 @@ static int refuse(
 	    cluster_id);
 }
 
-int estate_audit_log(struct estate *estate, const char *cluster_id, const char *hsm_id,
-    struct audit_event **events, size_t *count, struct error *err)
+int estate_audit_log(struct estate *estate, const struct audit_query *query, struct audit_log *log,
+    struct error *err)
 {
 	struct audit_row *rows = NULL;
-	size_t n = 0;
+	size_t count = 0;
 	bool found = false;
 	int rc = store_begin_read(estate->store, err);
 
+	*log = (struct audit_log){.events = NULL};
 	if (rc != 0)
 		return rc;
-	rc = store_audit_list(estate->store, cluster_id, hsm_id, &rows, &n, &found, err);
-	if (rc == 0 && !found)
-		rc = refuse(estate, cluster_id, hsm_id, err);
-	store_end_read(estate->store);
-	if (rc == 0) {
-		*events = calloc(n > 0 ? n : 1, sizeof(**events));
-		if (!*events)
-			rc = error_raise(err, ERR_MEMORY);
-	}
-	for (size_t i = 0; rc == 0 && i < n; i++) {
-		show(&rows[i], &(*events)[i]);
-		(void)snprintf((*events)[i].actor, sizeof((*events)[i].actor), "%s",
-		    find_actor(rows, *events, i));
-	}
+	rc = store_audit_list(
+	    estate->store, query->cluster_id, query->hsm_id, &rows, &count, &found, err);
 	if (rc == 0)
-		*count = n;
+		rc = found ? select_events(estate->store, query, rows, count, log, err)
+			   : refuse(estate, query->cluster_id, query->hsm_id, err);
+	store_end_read(estate->store);
 	free(rows);
+	if (rc != 0)
+		free(log->events);
 	return rc;
 }

@@ -362,6 +362,40 @@ int store_audit_before(struct store *store, int64_t partition, int64_t number, i
 	return rc;
 }
 
+int store_audit_of_user(struct store *store, const char *username, uint64_t opcodes, int landmark,
+    struct audit_row **rows, size_t *count, struct error *err)
+{
+	static const struct sql_reader reader = {sizeof(struct audit_row), read_row, NULL};
+	struct db_rows *s = NULL;
+	int rc = db_query(store->db, err, &s,
+	    "SELECT " COLUMNS " FROM audit WHERE opcode = ?3"
+	    " OR (username = ?2 AND (?1 >> CAST(opcode AS INTEGER)) & 1 = 1) ORDER BY number",
+	    "iti", (int64_t)opcodes, username, (int64_t)landmark);
+
+	return rc ? rc : sql_list(store, s, &reader, &(struct sql_items){NULL, 0}, rows, count, err);
+}
+
+int store_key_label(struct store *store, const char *cluster_id, uint64_t handle,
+    char label[KEY_LABEL_SIZE], struct error *err)
+{
+	struct db_rows *s = NULL;
+	bool found = false;
+	/* CROSS JOIN makes SQLite look the key up in each partition, instead of scanning all keys. */
+	int rc = db_query(store->db, err, &s,
+	    "SELECT label FROM (SELECT partition, 0 AS is_backup FROM hsm WHERE cluster_id = ?1"
+	    " UNION ALL SELECT partition, 1 FROM backup WHERE cluster_id = ?1) AS place"
+	    " CROSS JOIN key WHERE key.partition = place.partition AND handle = ?2"
+	    " ORDER BY is_backup, place.partition DESC LIMIT 1",
+	    "ti", cluster_id, (int64_t)handle);
+
+	if (!rc)
+		rc = db_next(s, &found, err);
+	if (!rc && found)
+		rc = sql_text(s, 0, label, KEY_LABEL_SIZE, err);
+	db_done(s);
+	return rc;
+}
+
 int store_audit_list(struct store *store, const char *cluster_id, const char *hsm_id,
     struct audit_row **rows, size_t *count, bool *found, struct error *err)
 {

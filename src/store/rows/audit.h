@@ -7,6 +7,7 @@
 
 #include "base/attributes.h"
 #include "localhsm/estate.h"
+#include "localhsm/key.h"
 #include "localhsm/user.h"
 #include "store/store.h"
 
@@ -86,6 +87,18 @@ MUST_CHECK int store_audit_stream_put(struct store *store, int64_t partition,
  */
 MUST_CHECK int store_audit_list(struct store *store, const char *cluster_id, const char *hsm_id,
     struct audit_row **rows, size_t *count, bool *found, struct error *err);
+/*
+ * Lists the events of all logs that name the user and have an opcode in the bit mask 'opcodes',
+ * oldest first. Also lists every event with the opcode 'landmark'. The caller must free *rows.
+ */
+MUST_CHECK int store_audit_of_user(struct store *store, const char *username, uint64_t opcodes,
+    int landmark, struct audit_row **rows, size_t *count, struct error *err);
+/*
+ * Finds a key's label on the cluster's HSMs, or else in the cluster's newest backup that has the
+ * key. Leaves 'label' unchanged if the key isn't found.
+ */
+MUST_CHECK int store_key_label(struct store *store, const char *cluster_id, uint64_t handle,
+    char label[KEY_LABEL_SIZE], struct error *err);
 /* Verifies the MACs and sequence numbers of all audit logs, including those of deleted HSMs. */
 MUST_CHECK int store_audit_check(struct store *store, struct error *err);
 

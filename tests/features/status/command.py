@@ -165,6 +165,22 @@ class StatusTest(LabTest):
             ["aaron", "crypto-user", "none", "none", "no"], ["admin", "admin", "registered", "none", "no"],
             ["alice", "crypto-user", "none", "none", "no"], ["bob", "crypto-user", "none", "none", "locked"]])
 
+    def test_html_page_folds_failed_logins_and_highlights_the_lockout(self):
+        self.estate.session(*["login --username bob --role crypto-user --password wrong-passw0rd"] * 30)
+        self.assertEqual({row[-2]: row[-1] for row in self.rows("events") if row[2] == "bob"},
+                         {"failed: the user is locked": "18", "failed: wrong password": "10",
+                          "failed: wrong password; this failure locked the user out": "2"})
+        page = self.page()
+        self.assertRegex(page, r'class="[^"]*bad[^"]*">locked<')
+        self.assertRegex(page, f'<g class="(warning|bad)" data-id="{self.cluster}"')
+
+    def test_html_page_shows_quorum_values_and_marks_a_cluster_with_warnings(self):
+        other = self.estate.up("other", "--admins", "2", "--quorum", "2")["cluster-id"]
+        page = self.page()
+        self.assertIn("Quorum: user 2, quorum 2, cluster 2<", page)
+        self.assertEqual(dict(reversed(pair) for pair in re.findall(r'<g class="(\w+)" data-id="(.*?)"', page)),
+                         {self.cluster: "good", other: "warning"})
+
     def test_html_page_marks_inconsistent_users(self):
         with self.missed_by(self.hsms[1]):
             self.create_user("carol")
@@ -215,11 +231,11 @@ class StatusTest(LabTest):
                                 "us-east-1a")
         self.assertEqual([row[0] for row in self.rows("keys")], ["alpha", "bravo", "charlie", "delta", "echo"])
         events = [row[2:] for row in self.rows("events") if row[1] == self.cluster]
-        self.assertEqual(events[:4], [
-            ["admin", "user created", "dave", "ok"],
-            *[["admin", "user created", "carol", "only 1 of 2 HSMs applied the change"]] * 2,
-            ["alice", "key generated", f"charlie {key}", "only 1 of 2 HSMs applied the change"]])
-        self.assertEqual([(what, subject.split()[0], result) for _, what, subject, result in events[4:6]],
+        self.assertEqual(events[:3], [
+            ["admin", "user created", "dave", "ok", "1"],
+            ["admin", "user created", "carol", "only 1 of 2 HSMs applied the change", "2"],
+            ["alice", "key generated", f"charlie {key}", "only 1 of 2 HSMs applied the change", "1"]])
+        self.assertEqual([(what, subject.split()[0], result) for _, what, subject, result, _ in events[3:5]],
                          [("key generated", "alpha", "ok"), ("key generated", "echo", "ok")])
 
     def test_change_sent_to_each_hsm_in_turn_is_one_event(self):
@@ -229,7 +245,7 @@ class StatusTest(LabTest):
         self.estate.run("cloudhsm_mgmt_util", config, check=True,
                         stdin=f"loginHSM CO admin {PASSWORD}\ncreateUser CU carol {PASSWORD}\ny\nquit\n")
         self.assertEqual([row[2:] for row in self.rows("events") if "carol" in row],
-                         [["admin", "user created", "carol", "ok"]])
+                         [["admin", "user created", "carol", "ok", "1"]])
 
     def test_the_report_sorts_the_labels_of_several_clusters_together(self):
         other = self.estate.up("other")["cluster-id"]

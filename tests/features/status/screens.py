@@ -121,13 +121,13 @@ class ScreenTest(LabTest):
         self.estate.lab_command("clock", "advance", "--by", "1h")
         self.create_user("carol")
         self.estate.session("login --username bob --role crypto-user --password wrong-passw0rd")
-        rows = [re.split(" +", line, maxsplit=3)[1:] for line in self.screen("audit-log", "--since", "30m").splitlines()
+        rows = [re.split(" +", line, maxsplit=4)[2:] for line in self.screen("audit-log", "--since", "30m").splitlines()
                 if "hsm-" in line]
         self.assertEqual(len(rows), len(self.events("--since", "30m")))
         self.assertEqual(sorted(hsm for hsm, user, rest in rows
-                                if user == "admin" and rest.split() == ["user", "created", "carol", "ok"]),
+                                if user == "admin" and rest.split() == ["ok", "user", "created", "carol"]),
                          sorted(self.hsms))
-        self.assertEqual([rows[-1][1], *rows[-1][2].split()], ["bob", "login", "bob", "failed"])
+        self.assertEqual([rows[-1][1], *rows[-1][2].split()[:2]], ["bob", "failed", "login"])
 
     def events(self, *words):
         return self.estate.lab_command("audit-log", *words).data["events"]

@@ -237,7 +237,9 @@ static void put_users(struct page *page, const struct status_list *users)
 		page_put(page, PAGE_CELL, "%s", user->kind);
 		page_put(page, PAGE_CELL, "%s", user->is_registered ? "registered" : "none");
 		page_put(page, PAGE_CELL, "%s", user->has_mfa ? "token-sign" : "none");
-		page_put(page, PAGE_CELL, "%s", user->is_locked ? "locked" : "no");
+		if (user->is_locked)
+			page_say_toned(page, PAGE_BAD, "locked");
+		page_put(page, PAGE_CELL, "%s", user->is_locked ? "" : "no");
 		page_put(page, PAGE_CELL, "%s", user->cluster->cluster_id);
 		put_coverage(page, user);
 	}

@@ -201,6 +201,40 @@ static void put_name(struct map *map, const char *name, struct box box)
 	bytes_done(&visible);
 }
 
+/* Returns what follows the cluster's state, or "" if the state says everything. */
+static const char *condition_of(const struct status_cluster *cluster)
+{
+	if (cluster->health == HEALTH_OK)
+		return cluster->has_findings ? "has warnings" : "";
+	return cluster->health == HEALTH_NOT_READY ? "" : status_health_name(cluster->health);
+}
+
+/* Draws the quorum values and locked users, if any, and returns the height of their lines. */
+static int put_access(struct map *map, const struct status_cluster *cluster, int x, int y)
+{
+	char locked[STATUS_PAGE_WORDS_SIZE];
+	struct bytes values = BYTES_INIT;
+	int height = 0;
+
+	for (enum quorum_service service = 0; service < QUORUM_VALUES; service++) {
+		if (cluster->quorum[service] >= QUORUM_MIN)
+			bytes_append_format(&values, "%s%s %u", values.len > 0 ? ", " : "",
+			    quorum_service_name(service), cluster->quorum[service]);
+	}
+	if (values.len > 0) {
+		height += LINE;
+		put_text(map, "plain", x, y + height, "Quorum: %s", bytes_text(&values));
+	}
+	if (cluster->locked_users > 0) {
+		height += LINE;
+		put_text(map, "state", x, y + height, "%s",
+		    status_page_count(cluster->locked_users, "locked user", locked));
+	}
+	map->svg.failed = map->svg.failed || values.failed;
+	bytes_done(&values);
+	return height;
+}
+
 /*
  * Draws a cluster's header and returns its height. The state appears to the right of the name, or
  * below it in the narrow layout.
@@ -208,20 +242,19 @@ static void put_name(struct map *map, const char *name, struct box box)
 static int put_cluster_head(struct map *map, const struct status_cluster *cluster, struct box box)
 {
 	const bool is_wide = map->layout->columns > 1, has_name = cluster->name[0] != '\0';
-	const bool omits_health =
-	    cluster->health == HEALTH_OK || cluster->health == HEALTH_NOT_READY;
+	const char *condition = condition_of(cluster);
 	const int left = box.x + GAP, top = box.y + 22;
 	const int x = is_wide ? box.x + box.width - GAP : left, y = is_wide ? top : top + 2 * LINE;
 	char users[STATUS_PAGE_WORDS_SIZE], keys[STATUS_PAGE_WORDS_SIZE];
 
-	put_symbol(map, status_health_tone(cluster->health), left, top - 1);
+	put_symbol(map, status_page_tone(cluster), left, top - 1);
 	put_name(map, has_name ? cluster->name : cluster->cluster_id,
 	    (struct box){
 		left + 20, top - LINE, is_wide ? box.width - 320 : box.width - 40, LINE + 5});
 	put_text(map, "dim", left, top + LINE, "%s%s%s%s", has_name ? cluster->cluster_id : "",
 	    has_name ? " · " : "", hsm_type_name(cluster->type), cluster->is_twin ? " · twin" : "");
 	put_text(map, "state side", x, y, "%s%s%s", cluster_state_name(cluster->state),
-	    omits_health ? "" : ", ", omits_health ? "" : status_health_name(cluster->health));
+	    *condition != '\0' ? ", " : "", condition);
 	if (cluster->has_contents)
 		put_text(map, "dim side", x, y + LINE, "%s · %s · %s",
 		    cluster_mode_name(cluster->mode),
@@ -229,7 +262,7 @@ static int put_cluster_head(struct map *map, const struct status_cluster *cluste
 		    status_page_count(cluster->keys, "key", keys));
 	else
 		put_text(map, "dim side", x, y + LINE, "%s", cluster_mode_name(cluster->mode));
-	return y + LINE + GAP - box.y;
+	return y + LINE + put_access(map, cluster, left, y + LINE) + GAP - box.y;
 }
 
 /*
@@ -262,7 +295,7 @@ static struct box put_cluster(struct map *map, const struct status_cluster *clus
 	struct bytes before;
 
 	bytes_append_format(&map->svg, "<g class=\"%s\" data-id=\"%s\">",
-	    page_tone_class(status_health_tone(cluster->health)), cluster->cluster_id);
+	    page_tone_class(status_page_tone(cluster)), cluster->cluster_id);
 	before = begin_frame(map);
 	box.height = put_cluster_head(map, cluster, box);
 	box.height += put_hsms(map, cluster, (struct box){x, box.y + box.height, box.width, 0});

@@ -35,7 +35,7 @@ int status_page_version(
 
 /* The summary banner */
 
-static enum page_tone tone_of(const struct status_cluster *cluster)
+enum page_tone status_page_tone(const struct status_cluster *cluster)
 {
 	if (cluster->health == HEALTH_OK && cluster->has_findings)
 		return PAGE_WARNING;
@@ -129,7 +129,7 @@ static enum page_tone say_headline(struct page *page, const struct status *statu
 		for (size_t i = 0; i < all; i++) {
 			const struct status_cluster *cluster = &status->clusters[i];
 
-			if (tone_of(cluster) == ranks[rank].tone &&
+			if (status_page_tone(cluster) == ranks[rank].tone &&
 			    (cluster->health == HEALTH_OK) == ranks[rank].is_usable)
 				count++;
 			else if (cluster->has_findings)

@@ -25,6 +25,9 @@ const char *status_page_number(uint64_t number, char text[STATUS_PAGE_WORDS_SIZE
 const char *status_page_fault(
     const struct status_hsm *hsm, enum fault_kind kind, char text[STATUS_PAGE_WORDS_SIZE]);
 
+/* Returns the tone of a cluster's health and findings, for both the banner and the diagram. */
+enum page_tone status_page_tone(const struct status_cluster *cluster);
+
 /* Draws the diagram of Regions, clusters, and HSMs. */
 void status_page_map(struct page *page, const struct status *status);
 

@@ -134,10 +134,25 @@ void status_page_tokens(struct page *page, const struct status *status)
 	end_table_section(page);
 }
 
+static void put_result(struct page *page, const struct status_event *event)
+{
+	if (event->failure[0] != '\0') {
+		page_say_toned(page, PAGE_BAD, "failed");
+		page_say(page, ": ");
+		page_say_visible(page, event->failure);
+	} else if (event->missed > 0) {
+		page_say(page, "only %u of %u HSMs applied the change", event->hsms,
+		    event->hsms + event->missed);
+	} else {
+		page_say(page, "ok");
+	}
+	page_end_block(page, PAGE_CELL);
+}
+
 void status_page_events(struct page *page, const struct status *status)
 {
 	static const char *const heads[] = {
-	    "Time", "Cluster or Region", "User", "Action", "Resource", "Result"};
+	    "Time", "Cluster or Region", "User", "Action", "Resource", "Result", "Count"};
 
 	if (status->n_events == 0)
 		return;
@@ -150,15 +165,13 @@ void status_page_events(struct page *page, const struct status *status)
 		page_put_quoted(page, event->actor);
 		page_say_visible(page, event->what);
 		page_end_block(page, PAGE_CELL);
+		page_quote(page, event->subject);
+		page_say(page, "%s", *event->subject && *event->key ? " for key " : "");
 		page_quote(page, event->label);
 		page_say(page, "%s", event->label[0] != '\0' ? " " : "");
-		page_put_quoted(page, event->subject);
-		if (event->missed > 0)
-			page_say(page, "only %u of %u HSMs applied the change", event->hsms,
-			    event->hsms + event->missed);
-		else
-			page_say(page, "%s", event->failure[0] != '\0' ? "failed: " : "ok");
-		page_put_quoted(page, event->failure);
+		page_put_quoted(page, event->key);
+		put_result(page, event);
+		page_put(page, PAGE_CELL, "%s%u", event->may_be_more ? "at least " : "", event->count);
 	}
 	end_table_section(page);
 }

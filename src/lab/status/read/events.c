@@ -4,7 +4,7 @@
 #include "base/time.h"
 #include "json/json-twins.h"
 #include "json/json.h"
-#include "partition/audit-names.h"
+#include "partition/audit-details.h"
 #include "store/rows/summary.h"
 
 #include <stdlib.h>
@@ -25,11 +25,54 @@ static void add_event(struct status *status, const struct status_event *event)
 	}
 }
 
+/* The events of one log, newest first. 'at' has room for one more event than 'most'. */
+struct recent {
+	struct status_event *at;
+	size_t count, most;
+};
+
+static bool is_repetition(const struct status_event *a, const struct status_event *b)
+{
+	return strcmp(a->source, b->source) == 0 && strcmp(a->actor, b->actor) == 0 &&
+	       strcmp(a->what, b->what) == 0 && strcmp(a->subject, b->subject) == 0 &&
+	       strcmp(a->key, b->key) == 0 && strcmp(a->failure, b->failure) == 0 &&
+	       a->missed == b->missed;
+}
+
 /*
- * An upper bound on the audit rows for one change. Each HSM logs one row, and a cluster has at most
- * 28 HSMs.
+ * Appends an older event, or counts it as a repetition. Events aren't folded across another change
+ * that succeeded, because the order of changes matters.
  */
-#define ROWS_PER_CHANGE 32
+static void fold_event(struct recent *recent, const struct status_event *event)
+{
+	for (size_t i = recent->count; i-- > 0;) {
+		if (is_repetition(&recent->at[i], event)) {
+			recent->at[i].count++;
+			return;
+		}
+		if (recent->at[i].failure[0] == '\0')
+			break;
+	}
+	recent->at[recent->count] = *event;
+	recent->at[recent->count++].count = 1;
+}
+
+/* Moves the events to the status. 'has_unread' is true if the log has more than was read. */
+static void add_recent(struct status *status, struct recent *recent, bool has_unread)
+{
+	for (size_t i = 0; i < recent->count; i++) {
+		recent->at[i].may_be_more =
+		    has_unread && recent->count <= recent->most && recent->at[i].count > 1;
+		add_event(status, &recent->at[i]);
+	}
+	recent->count = 0;
+}
+
+/* The numbers of audit rows and API calls that are searched for events and their repetitions. */
+#define AUDIT_ROWS_MAX 2048
+#define API_CALLS_MAX 256
+/* The number of audit rows in which the other HSMs' rows for the same change are searched. */
+#define CHANGE_ROWS_MAX 384
 /*
  * The maximum time between the audit rows for one change. The rows normally have the same time, but
  * cloudhsm_mgmt_util updates one HSM at a time.
@@ -39,13 +82,6 @@ static void add_event(struct status *status, const struct status_event *event)
 static bool is_single_hsm_event(const struct audit_row *row)
 {
 	return row->response != AUDIT_SUCCESS || row->opcode == AUDIT_WRAP_KEY;
-}
-
-static uint64_t key_of(const struct audit_row *row)
-{
-	return audit_opcode_log_type(row->opcode) == AUDIT_KEY_DETAILS
-		   ? row->secret_handle | row->public_handle
-		   : 0;
 }
 
 /*
@@ -63,69 +99,61 @@ static bool is_same_change(const struct audit_row *a, const struct audit_row *b)
 	       strcmp(a->cluster_id, b->cluster_id) == 0 && strcmp(a->username, b->username) == 0;
 }
 
-/*
- * Completes an audit event with information from one HSM. If the label of the affected key is still
- * unknown, looks it up on that HSM. If the HSM existed at the time of the event but didn't log it,
- * increments 'event->missed'.
- */
-static int add_details_from_hsm(struct store *store, int64_t partition,
-    const struct audit_row *rows, size_t count, struct status_event *event, struct error *err)
+/* Increments 'event->missed' if the HSM existed at the time of the event, but didn't log it. */
+static int count_if_missed(struct store *store, int64_t partition, const struct audit_row *rows,
+    size_t count, struct status_event *event, struct error *err)
 {
 	struct audit_row earlier;
-	struct key_row key;
 	bool has_logged = is_single_hsm_event(rows), found = false;
-	int rc = key_of(rows) != 0 && event->label[0] == '\0'
-		     ? store_key_get(store, partition, key_of(rows), &key, &found, err)
-		     : 0;
+	int rc;
 
-	if (rc == 0 && found)
-		SET_TEXT(event->label, key.label);
 	for (size_t i = 0; i < count; i++)
 		has_logged = has_logged || rows[i].partition == partition;
-	if (rc != 0 || has_logged)
-		return rc;
+	if (has_logged)
+		return 0;
 	rc = store_audit_before(store, partition, rows->number, 0, 0, &earlier, &found, err);
 	event->missed += found;
 	return rc;
 }
 
 /* Adds the event for one change. 'rows' contains the change's audit rows, newest first. */
-static int add_change(
-    struct collector *collector, const struct audit_row *rows, size_t count, struct error *err)
+static int add_change(const struct status *status, struct audit_reader *reader,
+    const struct audit_row *rows, size_t count, struct recent *recent, struct error *err)
 {
-	const struct status *status = collector->status;
 	const struct audit_row *first = &rows[count - 1];
 	struct status_event event = {.at = first->at, .hsms = (unsigned)count};
-	const struct audit_quorum quorum = audit_quorum_unpack(first->public_handle);
+	struct audit_details details;
 	struct audit_row login = *first;
 	bool found = audit_names_actor(first->opcode);
 	int rc = found || first->session == 0
 		     ? 0
-		     : store_audit_before(collector->store, first->partition, first->number,
+		     : store_audit_before(reader->store, first->partition, first->number,
 			   first->session, AUDIT_LOGIN, &login, &found, err);
 
+	/* A client tries the next HSM if the user is locked, so the last HSM has the best reason. */
+	if (rc == 0)
+		rc = audit_read_details(
+		    reader, first->response == AUDIT_SUCCESS ? first : rows, &details, err);
+	if (rc != 0)
+		return rc;
 	SET_TEXT(event.source, first->cluster_id);
 	SET_TEXT(event.actor, found ? login.username : "");
-	SET_TEXT(event.subject, first->username);
-	if (key_of(first) != 0)
-		key_reference_text(key_of(first), event.subject);
-	else if (quorum.value != 0)
-		(void)snprintf(event.subject, sizeof(event.subject), "%s=%u",
-		    quorum_service_name(quorum.service), quorum.value);
-	audit_describe(first->opcode, first->response, event.what);
-	if (first->response != AUDIT_SUCCESS)
-		SET_TEXT(event.failure, audit_response_text(first->response));
+	SET_TEXT(event.what, details.what);
+	SET_TEXT(event.subject, details.subject);
+	SET_TEXT(event.key, details.key);
+	SET_TEXT(event.label, details.label);
+	SET_TEXT(event.failure, details.reason);
 	for (size_t i = 0; i < status->n_clusters; i++) {
 		const struct status_cluster *cluster = &status->clusters[i];
 
 		for (size_t j = 0; rc == 0 && j < cluster->n_hsms &&
 				   strcmp(cluster->cluster_id, event.source) == 0;
 		     j++)
-			rc = add_details_from_hsm(
-			    collector->store, cluster->hsms[j].partition, rows, count, &event, err);
+			rc = count_if_missed(
+			    reader->store, cluster->hsms[j].partition, rows, count, &event, err);
 	}
 	if (rc == 0)
-		add_event(collector->status, &event);
+		fold_event(recent, &event);
 	return rc;
 }
 
@@ -137,7 +165,7 @@ static size_t gather_change(struct audit_row *rows, size_t count)
 {
 	size_t n = 1;
 
-	for (size_t i = 1; i < count; i++) {
+	for (size_t i = 1; i < count && i < CHANGE_ROWS_MAX; i++) {
 		const struct audit_row row = rows[i];
 		size_t n_matching = 0;
 
@@ -151,9 +179,9 @@ static size_t gather_change(struct audit_row *rows, size_t count)
 	return n;
 }
 
-static int add_audit_events(struct collector *collector, struct error *err)
+static int add_audit_events(struct collector *collector, struct recent *recent, struct error *err)
 {
-	const size_t most = collector->query->events;
+	struct audit_reader reader = {.store = collector->store};
 	struct audit_row *rows = NULL;
 	uint64_t changes = 0;
 	size_t count = 0;
@@ -161,13 +189,13 @@ static int add_audit_events(struct collector *collector, struct error *err)
 
 	for (int opcode = 0; opcode < AUDIT_OPCODES; opcode++)
 		changes |= audit_opcode_change(opcode) ? AUDIT_BIT(opcode) : 0;
-	rc = store_audit_latest(
-	    collector->store, changes, most * ROWS_PER_CHANGE, &rows, &count, err);
-	for (size_t at = 0, n; rc == 0 && at < count && collector->status->n_events < most;
-	     at += n) {
+	rc = store_audit_latest(collector->store, changes, AUDIT_ROWS_MAX, &rows, &count, err);
+	for (size_t at = 0, n; rc == 0 && at < count && recent->count <= recent->most; at += n) {
 		n = gather_change(rows + at, count - at);
-		rc = add_change(collector, rows + at, n, err);
+		rc = add_change(collector->status, &reader, rows + at, n, recent, err);
 	}
+	add_recent(collector->status, recent, count == AUDIT_ROWS_MAX);
+	audit_reader_done(&reader);
 	free(rows);
 	return rc;
 }
@@ -201,7 +229,7 @@ static const char *subject_of(const struct json *record)
 	return subject;
 }
 
-static int add_call(struct status *status, const struct api_call_row *row, struct error *err)
+static int add_call(struct recent *recent, const struct api_call_row *row, struct error *err)
 {
 	struct status_event event = {.at = row->at};
 	struct json *record = json_parse_with_twins(row->record);
@@ -221,7 +249,7 @@ static int add_call(struct status *status, const struct api_call_row *row, struc
 	/* Omit an ID that doesn't fit, because a truncated ID would be misleading. */
 	SET_TEXT(event.subject, strlen(subject) < sizeof(event.subject) ? subject : "");
 	json_free(record);
-	add_event(status, &event);
+	fold_event(recent, &event);
 	return 0;
 }
 
@@ -229,16 +257,21 @@ int status_add_events(struct collector *collector, struct error *err)
 {
 	struct status *status = collector->status;
 	size_t most = collector->query->events, count = 0;
+	struct recent recent = {.most = most};
 	struct api_call_row *rows = NULL;
 	int rc;
 
 	if (most == 0)
 		return 0;
-	rc = add_audit_events(collector, err);
+	recent.at = pool_array(&status->pool, most + 1, sizeof(*recent.at));
+	if (!recent.at)
+		return error_raise(err, ERR_MEMORY);
+	rc = add_audit_events(collector, &recent, err);
 	if (rc == 0)
-		rc = store_api_call_latest(collector->store, most, &rows, &count, err);
-	for (size_t i = 0; rc == 0 && i < count; i++)
-		rc = add_call(status, &rows[i], err);
+		rc = store_api_call_latest(collector->store, API_CALLS_MAX, &rows, &count, err);
+	for (size_t i = 0; rc == 0 && i < count && recent.count <= most; i++)
+		rc = add_call(&recent, &rows[i], err);
+	add_recent(status, &recent, count == API_CALLS_MAX);
 	api_call_rows_free(rows, count);
 	if (status->n_events > most)
 		status->n_events = most;

@@ -1,0 +1,103 @@
+#!/usr/bin/env python3
+"""Tests that the text output of 'localhsm audit-log' says who deleted a key, and why a login failed."""
+
+import re
+
+import lab
+from lab import ADMIN, ALICE, PASSWORD, LabTest
+
+WRONG = "wrong password"
+LOCKING = "wrong password; this failure locked the user out"
+LOCKED = "the user is locked"
+
+
+class QuestionsTest(LabTest):
+    def setUp(self):
+        self.estate = self.lab.estate("single")
+
+    def lines(self, *words):
+        return self.estate.lab_command("audit-log", "--output", "text", *words).stdout.splitlines()[1:]
+
+    def reasons(self, *words):
+        return [line.partition(": ")[2] for line in self.lines("--failed", *words)]
+
+    def log_in(self, name, times=1, role="crypto-user", password="wrong-passw0rd", cluster=None):
+        line = f"login --username {name} --role {role} --password '{password}'\n"
+        self.estate.cli("interactive", *(["--cluster-id", cluster] if cluster else []), stdin=line * times)
+
+    def create_key(self, label):
+        made = self.estate.ask("key", "generate-symmetric", "aes", "--label", label, "--key-length-bytes", "16",
+                               as_user=ALICE)
+        return made["key"]["key-reference"]
+
+    def delete_key(self, reference):
+        self.estate.ask("key", "delete", "--filter", f"key-reference={reference}", as_user=ALICE)
+
+    def reset_password(self, name):
+        self.estate.ask("user", "change-password", "--username", name, "--role", "crypto-user", "--password", PASSWORD,
+                        as_user=ADMIN)
+
+    def clone(self, *words):
+        return self.estate.up("clone", "--hsms", "1", *words)["cluster-id"]
+
+    def test_a_deleted_key_has_its_label_only_if_a_backup_has_the_key(self):
+        self.estate = self.lab.estate("hsm2m")
+        saved = self.create_key("saved\x1b")
+        self.estate.newest_backup()
+        lost = self.create_key("lost")
+        self.delete_key(saved)
+        self.delete_key(lost)
+        for key in saved, "saved\x1b", hex(int(saved, 16)), str(int(saved, 16)):
+            self.assertRegex(self.lines("--key", key)[-1],
+                             rf"^\d{{4}}-\d\d-\d\d [\d:]{{8}}  hsm-\w+  alice +ok +key deleted {saved} \(saved\\.+\)$")
+        self.assertRegex(self.lines("--key", lost, "--limit", "1")[0], rf"alice +ok +key deleted {lost}$")
+        self.assertEqual(len(self.estate.lab_command("audit-log", "--key", lost).data["events"]),
+                         len(self.lines("--key", lost)))
+        advice = self.estate.lab_command("audit-log", "--key", "lost").stderr.splitlines()[-1]
+        self.assertEqual(set(re.findall("0x[0-9a-f]+", self.estate.shell(advice).stdout)), {saved, lost})
+
+    def test_a_lockout_is_marked_and_a_new_password_restarts_the_count(self):
+        self.log_in("alice", 3)
+        self.log_in("alice", password=PASSWORD)
+        self.log_in("alice", 6)
+        self.log_in("alice", password=PASSWORD)
+        self.reset_password("alice")
+        self.log_in("alice")
+        self.assertEqual(self.reasons("--username", "alice"), [WRONG] * 8 + [LOCKING, LOCKED, WRONG])
+        self.assertEqual(self.reasons("--limit", "3"), [LOCKING, LOCKED, WRONG])
+
+    def test_the_reason_follows_the_role_at_the_time_of_the_login(self):
+        self.log_in("alice", role="admin")
+        self.log_in("admin")
+        self.log_in("carol")
+        self.estate.make_users("carol")
+        self.log_in("carol", role="admin")
+        self.estate.ask("user", "delete", "--username", "carol", "--role", "crypto-user", as_user=ADMIN)
+        self.assertEqual(self.reasons(), ["wrong role, the user is a crypto-user", "wrong role, the user is an admin",
+                                          "no such user", "wrong role, the user is a crypto-user"])
+        self.assertEqual([line.split()[3] for line in self.lines("--username", "carol")], ["admin", "carol", "admin"])
+
+    def test_users_from_a_backup_have_no_creation_event(self):
+        clone = self.clone("--clone-of", self.estate.clusters["source"])
+        self.log_in("alice", role="admin", cluster=clone)
+        self.log_in("alice", 7, cluster=clone)
+        self.assertEqual(self.reasons(clone),
+                         ["wrong role, the user is a crypto-user"] + [WRONG] * 5 + [LOCKING, LOCKED])
+
+    def test_a_lock_from_a_backup_is_not_called_a_wrong_password(self):
+        self.log_in("alice", 6)
+        backup = self.estate.newest_backup()
+        self.reset_password("alice")
+        clone = self.clone("--source-backup-id", backup)
+        self.log_in("alice", password=PASSWORD, cluster=clone)
+        self.assertEqual(self.reasons(clone), ["wrong password, or the user was already locked"])
+
+    def test_logins_without_mfa_are_not_called_a_lockout(self):
+        self.estate = self.lab.estate("mfa")
+        user = next(user for user in self.estate.cli("user", "list").data["users"] if user["mfa"])
+        self.log_in(user["username"], 7, role=user["role"], password=PASSWORD)
+        self.assertEqual(set(self.reasons()), {"wrong password, or missing or invalid MFA"})
+
+
+if __name__ == "__main__":
+    lab.main()
