@@ -1,6 +1,7 @@
 /* snapshot save and load: the whole estate as one file, and back. */
 #include "localhsm/snapshot.h"
 
+#include "base/bytes.h"
 #include "base/error.h"
 #include "cli/args.h"
 #include "cli/interrupt.h"
@@ -45,9 +46,17 @@ static const struct example load_examples[] = {
     {"Restore the saved state", "snapshot load lab.snapshot --replace"},
 };
 
+static const struct reply_node missing_fields[] = {
+    {.name = "cluster-id", .type = REPLY_STRING},
+    {.name = "username", .type = REPLY_STRING},
+};
+
+static const struct reply_node missing_node = OBJECT_NODE("", missing_fields);
+
 static const struct reply_node save_members[] = {
     {.name = "path", .type = REPLY_STRING},
     {.name = "message", .type = REPLY_STRING},
+    {"missing-signing-keys", REPLY_ARRAY, REPLY_OPTIONAL, &missing_node, 1},
 };
 
 static const struct reply_node save_answer = OBJECT_NODE("", save_members);
@@ -60,9 +69,50 @@ static const struct reply_node load_members[] = {
     {.name = "backups", .type = REPLY_NUMBER},
     {.name = "replaced", .type = REPLY_BOOL},
     {.name = "config", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
+    {"missing-signing-keys", REPLY_ARRAY, REPLY_OPTIONAL, &missing_node, 1},
 };
 
 static const struct reply_node load_answer = OBJECT_NODE("", load_members);
+
+struct missing_keys {
+	struct reply *reply;
+	struct bytes lines;
+};
+
+static void show_missing_key(void *context, const char *cluster_id, const char *username)
+{
+	struct missing_keys *missing = context;
+
+	if (missing->lines.len == 0 && !bytes_failed(&missing->lines))
+		reply_array(missing->reply, "missing-signing-keys");
+	reply_object(missing->reply, NULL);
+	reply_string(missing->reply, "cluster-id", cluster_id);
+	reply_string(missing->reply, "username", username);
+	reply_end(missing->reply);
+	bytes_append_format(&missing->lines, "\n  %s in %s", username, cluster_id);
+}
+
+/* The snapshot has been saved or loaded by now, so a failure is only a warning. */
+static void show_missing_keys(struct command_context *context, struct reply *reply)
+{
+	const struct app *app = context->app;
+	struct missing_keys missing = {reply, BYTES_INIT};
+	struct error error = ERROR_INIT;
+
+	if (snapshot_each_missing_key(app->host.estate, show_missing_key, &missing, &error) != 0) {
+		error_prefix(&error, "Cannot tell whether the snapshot lacks any signing keys");
+		context_warn_after(context, error.text);
+	}
+	if (missing.lines.len > 0 || bytes_failed(&missing.lines)) {
+		reply_end(reply);
+		context_warn_lines_after(context,
+		    "To sign tokens as the following users, you need their private keys and "
+		    "'localhsm approve <FILE> --key <PEM>'. The snapshot doesn't contain their "
+		    "signing keys:",
+		    bytes_text(&missing.lines));
+	}
+	bytes_done(&missing.lines);
+}
 
 static int run_save(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
@@ -79,6 +129,7 @@ static int run_save(struct command_context *context, const struct args *args, st
 	reply_string(reply, "message",
 	    "This file contains the estate's encryption key, so anyone who can read the file can "
 	    "read every key and secret in the simulated HSMs");
+	show_missing_keys(context, reply);
 	reply_end(reply);
 	return 0;
 }
@@ -144,6 +195,8 @@ static int run_load(struct command_context *context, const struct args *args, st
 	reply_bool(reply, "replaced", contents.replaced);
 	if (configure_client_host(context))
 		reply_string(reply, "config", config_path(app->host.config));
+	if (app->host.estate)
+		show_missing_keys(context, reply);
 	reply_end(reply);
 	return 0;
 }
@@ -159,6 +212,10 @@ const struct command command_snapshot_save = {
 	"The snapshot includes the estate's encryption key, so anyone who can read the file can "
 	"read every key and secret in the simulated HSMs. The file is created with mode 0600. "
 	"Don't make it readable by other users.\n\n"
+	"The snapshot also includes the signing keys that localhsm generated for approvers and "
+	"MFA users, which are in the estate's user-keys directory. Keys that you supplied aren't "
+	"saved there, so they aren't included, and a warning names their users. localhsm 0.6.0 "
+	"and earlier can load a snapshot only if it has no signing keys.\n\n"
 	"An existing file is overwritten only if you specify --replace. If the command fails, it "
 	"doesn't leave a partial file.\n\n"
 	"A snapshot doesn't include client configuration files, CA certificate files, or client "
@@ -189,6 +246,9 @@ const struct command command_snapshot_load = {
 	"then lost, so save a snapshot first if you might need them. The replacement is atomic, "
 	"even if the power fails or you interrupt the command. Sessions that are still using the "
 	"old estate get an error on their next command.\n\n"
+	"The snapshot's signing keys are added to the estate's user-keys directory. Existing key "
+	"files are never overwritten: if a name is taken, the new file gets a numbered name. A "
+	"warning names the users whose signing keys are still missing.\n\n"
 	"If the estate is shared, it is replaced in the database for all hosts, and existing "
 	"invitation files remain valid. To load the snapshot only on this host, run 'localhsm "
 	"leave' first.",

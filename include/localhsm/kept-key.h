@@ -44,6 +44,11 @@ MUST_CHECK int kept_key_login(struct connection *connection, const char *home, c
  * remains empty if no stored key matches.
  */
 void kept_key_find(const char *home, const struct user_row *user, struct secret *key);
+/* Like kept_key_find(), but ignores symbolic links, which lead to keys that the user supplied. */
+void kept_key_find_generated(const char *home, const struct user_row *user, struct secret *key);
+/* Like kept_key_write(), but never changes a file. If the name is taken, the key is numbered. */
+MUST_CHECK int kept_key_add(const char *home, const char *cluster_id, const char *username,
+    const struct secret *key, const struct file_owner *owner, struct error *err);
 /*
  * Writes a user's signing key to a file. If the file already contains a different key, the old key
  * is first saved under a numbered name, such as <username>.pem.1. kept_key_find() also searches the

@@ -5,6 +5,9 @@
  * database, and a SHA-256 digest of the preceding data. Because the key is included, anyone who can
  * read the file can read every secret in every HSM. Client configurations and CA files aren't
  * included.
+ *
+ * Version 2 adds the users' signing keys after the database. A snapshot without such keys has
+ * version 1, so that earlier releases can load it.
  */
 #ifndef LOCALHSM_SNAPSHOT_H
 #define LOCALHSM_SNAPSHOT_H
@@ -28,6 +31,14 @@ struct ports;
 MUST_CHECK int snapshot_save(struct estate *estate, const char *path, bool replace,
     const struct file_owner *owner, struct error *err);
 
+/*
+ * Calls 'visit' for each user of an HSM whose registered signing key isn't among the keys that
+ * localhsm generated and saved. A snapshot of the estate lacks these keys.
+ */
+typedef void missing_key_fn(void *context, const char *cluster_id, const char *username);
+MUST_CHECK int snapshot_each_missing_key(
+    struct estate *estate, missing_key_fn *visit, void *context, struct error *err);
+
 /* A summary of a snapshot that was loaded. */
 struct snapshot_contents {
 	/* Resource counts, including deleted resources that the AWS API still lists. */
@@ -38,7 +49,8 @@ struct snapshot_contents {
  * Restores a snapshot of an estate into the directory 'home'. Before changing anything, this
  * function verifies the file's digest, the schema, the encryption key, the MAC of each row, and
  * every HSM key. An existing estate is left intact if the call fails. If the call succeeds,
- * processes that still have the old estate open get ERR_ESTATE_REPLACED.
+ * processes that still have the old estate open get ERR_ESTATE_REPLACED. Signing keys are added to
+ * those in 'home', and never overwrite a file.
  *
  * Returns ERR_LAB if the file is invalid, or if an estate exists and 'replace' is false. Other
  * errors are ERR_FILE_READ, ERR_ESTATE_BUSY, and ERR_ESTATE_WRITE.

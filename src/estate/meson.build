@@ -57,6 +57,7 @@ sources = files(
   'share/share.c',
   'snapshot/check.c',
   'snapshot/inspect.c',
+  'snapshot/signing-keys.c',
   'snapshot/snapshot.c',
 )
 estate = static_library('estate', sources, kwargs: layer)

@@ -251,9 +251,10 @@ MUST_CHECK int estate_backup_ready(struct estate *estate, const char *backup_id,
 MUST_CHECK int estate_backup_purged(
     struct estate *estate, const char *backup_id, struct error *err);
 
-/* Writes a snapshot file that contains a database image and its encryption key. */
+/* Writes a database image, its encryption key, and the result of signing_keys_pack() to a file. */
 MUST_CHECK int snapshot_write(const char *path, bool replace, const struct file_owner *owner,
-    const struct secret *key, const struct source *image, struct error *err);
+    const struct secret *key, const struct source *image, const struct secret *signing_keys,
+    struct error *err);
 
 /* Removes the temporary snapshot copies that killed processes left in 'home'. */
 void snapshot_remove_abandoned(const char *home);

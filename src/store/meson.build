@@ -12,6 +12,7 @@ sources = files(
   'db.c',
   'db-query.c',
   'estate-key.c',
+  'key-files.c',
   'mac.c',
   'mark.c',
   'open.c',

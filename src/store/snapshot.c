@@ -38,6 +38,11 @@ void store_image_close(struct store *store)
 	store->copy = NULL;
 }
 
+const char *store_home(const struct store *store)
+{
+	return store->home;
+}
+
 int store_estate_key(struct store *store, struct secret *key, struct error *err)
 {
 	int rc = estate_key_read(store, key, err);

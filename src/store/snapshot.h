@@ -24,6 +24,8 @@ struct source;
  */
 MUST_CHECK int store_image_open(struct store *store, struct source *image, struct error *err);
 void store_image_close(struct store *store);
+/* Returns the estate's directory. */
+const char *store_home(const struct store *store);
 /* Appends the master key that the store was opened with to 'key'. */
 MUST_CHECK int store_estate_key(struct store *store, struct secret *key, struct error *err);
 /*

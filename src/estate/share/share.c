@@ -14,6 +14,7 @@
 #include "base/ports.h"
 #include "base/time.h"
 #include "estate/private.h"
+#include "estate/snapshot/signing-keys.h"
 #include "estate/share/private.h"
 #include "localhsm/snapshot.h"
 
@@ -25,6 +26,7 @@
 #define INVITATION_MODE 0600
 
 struct sharing {
+	struct secret signing_keys; /* The users' packed signing keys, for the snapshot. */
 	const struct share_request *request;
 	struct invitation invitation;
 	bool was_shared;
@@ -152,7 +154,7 @@ static int save_snapshot(
 	path = choose_snapshot_path(request);
 	if (!path)
 		return error_raise(err, ERR_MEMORY);
-	rc = snapshot_write(path, false, request->owner, key, image, err);
+	rc = snapshot_write(path, false, request->owner, key, image, &sharing->signing_keys, err);
 	if (rc == 0)
 		sharing->snapshot = path;
 	else
@@ -166,10 +168,14 @@ static int move(struct sharing *sharing, struct error *err)
 	struct snapshot_contents contents = {.clusters = 0};
 	int rc = estate_check(store, &contents, err);
 
-	if (rc != 0)
-		return rc;
-	ports_progress(sharing->request->ports, "Copying the estate", 0, 0);
-	return store_share(store, &sharing->invitation.address, save_snapshot, sharing, err);
+	if (rc == 0)
+		rc = signing_keys_pack(store, &sharing->signing_keys, err);
+	if (rc == 0) {
+		ports_progress(sharing->request->ports, "Copying the estate", 0, 0);
+		rc = store_share(store, &sharing->invitation.address, save_snapshot, sharing, err);
+	}
+	secret_done(&sharing->signing_keys);
+	return rc;
 }
 
 /*

@@ -10,24 +10,27 @@
 #include "base/source.h"
 #include "crypto/crypto.h"
 #include "estate/private.h"
+#include "estate/snapshot/signing-keys.h"
 #include "store/snapshot.h"
 
 #include <string.h>
 
-#define SNAPSHOT_VERSION "1"
+#define VERSION_PLAIN '1'
+#define VERSION_WITH_KEYS '2'
+#define SIGNING_KEYS_MAX ((size_t)1 << 26)
 #define SNAPSHOT_MAX ((size_t)1 << 31)
 #define SNAPSHOT_HEAD_MAX 4096 /* all but the pages, with room */
 
 static const char magic[] = "localhsm snapshot ";
 
 /* The text line, the key and the length of the pages: what stands before them. */
-static int make_head(
-    struct secret *head, const struct secret *key, uint64_t image_len, struct error *err)
+static int make_head(struct secret *head, char version, const struct secret *key,
+    uint64_t image_len, struct error *err)
 {
 	struct bytes begun = BYTES_INIT, length = BYTES_INIT;
 	int rc;
 
-	bytes_append_format(&begun, "%s%s\n", magic, SNAPSHOT_VERSION);
+	bytes_append_format(&begun, "%s%c\n", magic, version);
 	bytes_append_u32(&begun, (uint32_t)key->len);
 	bytes_append_u64(&length, image_len);
 	rc = bytes_failed(&begun) || bytes_failed(&length) ? ERR_MEMORY : 0;
@@ -57,16 +60,19 @@ static int put(void *context, const void *data, size_t len, struct error *err)
 }
 
 static int put_all(struct writing *writing, const struct secret *key, const struct source *image,
-    struct error *err)
+    const struct secret *signing_keys, struct error *err)
 {
 	unsigned char digest[CRYPTO_SHA256_LEN];
 	struct secret head = SECRET_INIT;
-	int rc = make_head(&head, key, image->len, err);
+	int rc = make_head(
+	    &head, signing_keys->len > 0 ? VERSION_WITH_KEYS : VERSION_PLAIN, key, image->len, err);
 
 	if (rc == 0)
 		rc = put(writing, head.data, head.len, err);
 	if (rc == 0)
 		rc = source_pass(image, 0, image->len, put, writing, err);
+	if (rc == 0 && signing_keys->len > 0)
+		rc = put(writing, signing_keys->data, signing_keys->len, err);
 	if (rc == 0)
 		rc = crypto_digest_get(&writing->digest, digest, err);
 	if (rc == 0)
@@ -76,19 +82,20 @@ static int put_all(struct writing *writing, const struct secret *key, const stru
 }
 
 int snapshot_write(const char *path, bool replace, const struct file_owner *owner,
-    const struct secret *key, const struct source *image, struct error *err)
+    const struct secret *key, const struct source *image, const struct secret *signing_keys,
+    struct error *err)
 {
 	struct writing writing = {.draft = NULL};
 	int rc;
 
-	if (image->len >= SNAPSHOT_MAX - SNAPSHOT_HEAD_MAX)
+	if (image->len + signing_keys->len >= SNAPSHOT_MAX - SNAPSHOT_HEAD_MAX)
 		return error_raise(err, ERR_LAB,
 		    "The estate exceeds the 2 GiB limit for snapshots. Instead, stop all programs "
 		    "that use the estate, and copy its directory");
 	rc = file_draft_begin(path, 0600, owner, &writing.draft, err);
 	if (rc != 0)
 		return rc;
-	rc = put_all(&writing, key, image, err);
+	rc = put_all(&writing, key, image, signing_keys, err);
 	crypto_digest_done(&writing.digest);
 	if (rc == 0)
 		return file_draft_end(writing.draft, replace, err);
@@ -99,32 +106,35 @@ int snapshot_write(const char *path, bool replace, const struct file_owner *owne
 int snapshot_save(struct estate *estate, const char *path, bool replace,
     const struct file_owner *owner, struct error *err)
 {
-	struct secret key = SECRET_INIT;
+	struct secret key = SECRET_INIT, signing_keys = SECRET_INIT;
 	struct source image;
 	int rc;
 
 	if (!replace && file_exists(path))
 		return error_raisef(err, ERR_LAB,
 		    "The file %s already exists. Add --replace to overwrite it", path);
-	rc = store_image_open(estate->store, &image, err);
-	if (rc != 0)
-		return rc;
-	rc = store_estate_key(estate->store, &key, err);
+	rc = signing_keys_pack(estate->store, &signing_keys, err);
 	if (rc == 0)
-		rc = snapshot_write(path, replace, owner, &key, &image, err);
-	store_image_close(estate->store);
+		rc = store_image_open(estate->store, &image, err);
+	if (rc == 0) {
+		rc = store_estate_key(estate->store, &key, err);
+		if (rc == 0)
+			rc = snapshot_write(path, replace, owner, &key, &image, &signing_keys, err);
+		store_image_close(estate->store);
+	}
 	secret_done(&key);
+	secret_done(&signing_keys);
 	return rc;
 }
 
 /* What a file holds. */
 struct snapshot {
 	struct source file;
-	struct secret key;
+	struct secret key, signing_keys;
 	uint64_t image_at, image_len;
 };
 
-/* The pages alone. */
+/* Reads from the snapshot's database image, or from the signing keys that follow it. */
 static int read_image(void *context, uint64_t at, void *data, size_t len, struct error *err)
 {
 	const struct snapshot *snapshot = context;
@@ -150,11 +160,11 @@ static int read_magic(
 	if (len == 0 || len > 9 || version[len] != '\n')
 		return refuse(
 		    path, "it is not a localhsm snapshot, or its first line is damaged", err);
-	if (len != sizeof(SNAPSHOT_VERSION) - 1 || memcmp(version, SNAPSHOT_VERSION, len) != 0)
+	if (len != 1 || (*version != VERSION_PLAIN && *version != VERSION_WITH_KEYS))
 		return error_raisef(err, ERR_LAB,
 		    "Cannot load %s: the snapshot has format version %.*s, but this release of "
-		    "localhsm supports only version %s",
-		    path, (int)len, version, SNAPSHOT_VERSION);
+		    "localhsm supports only versions 1 and 2",
+		    path, (int)len, version);
 	*behind = sizeof(magic) + len;
 	return 0;
 }
@@ -210,9 +220,15 @@ static int read_head(
 	if (reader.failed || left < CRYPTO_SHA256_LEN ||
 	    left - CRYPTO_SHA256_LEN < snapshot->image_len)
 		return refuse(path, "it is truncated, or its header is damaged", err);
-	if (left - CRYPTO_SHA256_LEN > snapshot->image_len)
+	left -= CRYPTO_SHA256_LEN + snapshot->image_len;
+	if (left > (head->data[sizeof(magic) - 1] == VERSION_WITH_KEYS ? SIGNING_KEYS_MAX : 0))
 		return refuse(path, "it has extra data at the end, or its header is damaged", err);
-	return secret_set(&snapshot->key, key, key_len) == 0 ? 0 : error_raise(err, ERR_MEMORY);
+	if (secret_set(&snapshot->key, key, key_len) != 0 ||
+	    (left > 0 && secret_resize(&snapshot->signing_keys, (size_t)left) != 0))
+		return error_raise(err, ERR_MEMORY);
+	return left == 0 ? 0
+			 : read_image(snapshot, snapshot->image_len, snapshot->signing_keys.data,
+			       (size_t)left, err);
 }
 
 static int read_parts(const char *path, struct snapshot *snapshot, struct error *err)
@@ -254,7 +270,8 @@ static int blame_file(const char *path, struct error *err)
 }
 
 static int place(struct store_loading *loading, const char *path, struct snapshot *snapshot,
-    const struct ports *ports, struct snapshot_contents *contents, struct error *err)
+    const char *home, const struct file_owner *owner, const struct ports *ports,
+    struct snapshot_contents *contents, struct error *err)
 {
 	const struct source image = {snapshot->image_len, read_image, snapshot};
 	struct store *store = NULL;
@@ -265,6 +282,9 @@ static int place(struct store_loading *loading, const char *path, struct snapsho
 	/* From here on it goes through. */
 	if (rc == 0)
 		rc = ports_check_interrupt(ports, err);
+	/* Save the signing keys first, so that the estate is never in place without them. */
+	if (rc == 0)
+		rc = signing_keys_unpack(store, &snapshot->signing_keys, home, owner, err);
 	if (rc != 0)
 		return blame_file(path, err);
 	return store_loading_place(loading, err);
@@ -290,9 +310,10 @@ int snapshot_load(const char *home, const char *path, bool replace, const struct
 		rc = store_loading_begin(
 		    home, replace, owner, ports, &loading, &contents->replaced, err);
 	if (rc == 0)
-		rc = place(loading, path, &snapshot, ports, contents, err);
+		rc = place(loading, path, &snapshot, home, owner, ports, contents, err);
 	store_loading_free(loading);
 	secret_done(&snapshot.key);
+	secret_done(&snapshot.signing_keys);
 	file_source_close(&snapshot.file);
 	return rc;
 }

@@ -1,0 +1,182 @@
+/* Matches the users' registered public keys with private keys, for saving and loading snapshots. */
+#include "estate/snapshot/signing-keys.h"
+
+#include "base/array.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/secret.h"
+#include "crypto/crypto.h"
+#include "estate/private.h"
+#include "localhsm/kept-key.h"
+#include "localhsm/snapshot.h"
+#include "store/rows/partition.h"
+#include "store/snapshot.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* A public key that a user has registered in one cluster. */
+struct registration {
+	char cluster_id[RESOURCE_ID_MAX + 1];
+	struct user_row user;
+	bool is_current;   /* False if only a backup has the registration. */
+	struct secret key; /* The saved private key, or empty. */
+};
+
+struct registrations {
+	const char *home;
+	struct registration *at;
+	size_t count;
+};
+
+static bool has_public_key(const struct user_row *user, const void *spki, size_t len)
+{
+	return user->public_key_len == len && memcmp(user->public_key, spki, len) == 0;
+}
+
+static int add_user(struct registrations *list, const char *cluster_id, const struct user_row *user,
+    bool is_current, struct error *err)
+{
+	struct registration *at;
+
+	for (size_t i = 0; i < list->count; i++) {
+		at = &list->at[i];
+		if (strcmp(at->user.name, user->name) == 0 &&
+		    strcmp(at->cluster_id, cluster_id) == 0 &&
+		    has_public_key(&at->user, user->public_key, user->public_key_len))
+			return 0;
+	}
+	at = array_grow(list->at, list->count, sizeof(*at));
+	if (!at)
+		return error_raise(err, ERR_MEMORY);
+	list->at = at;
+	at += list->count++;
+	*at = (struct registration){.user = *user, .is_current = is_current};
+	(void)snprintf(at->cluster_id, sizeof(at->cluster_id), "%s", cluster_id);
+	kept_key_find_generated(list->home, user, &at->key);
+	return 0;
+}
+
+static int add_partition(struct store *store, struct registrations *list, const char *cluster_id,
+    int64_t partition, bool is_current, struct error *err)
+{
+	struct user_row *users = NULL;
+	size_t count = 0;
+	int rc = partition != 0 ? store_user_list(store, partition, &users, &count, err) : 0;
+
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		if (users[i].public_key_len > 0)
+			rc = add_user(list, cluster_id, &users[i], is_current, err);
+	}
+	free(users);
+	return rc;
+}
+
+static int read_registrations(struct store *store, struct registrations *list, struct error *err)
+{
+	struct hsm_row *hsms = NULL;
+	struct backup_row *backups = NULL;
+	size_t count = 0;
+	int rc = store_begin_read(store, err);
+
+	if (rc != 0)
+		return rc;
+	rc = store_hsm_list(store, NULL, &hsms, &count, err);
+	for (size_t i = 0; rc == 0 && i < count; i++)
+		rc = add_partition(store, list, hsms[i].cluster_id, hsms[i].partition, true, err);
+	if (rc == 0)
+		rc = store_backup_list(store, &backups, &count, err);
+	for (size_t i = 0; rc == 0 && i < count; i++)
+		rc = add_partition(
+		    store, list, backups[i].cluster_id, backups[i].partition, false, err);
+	store_end_read(store);
+	free(hsms);
+	free(backups);
+	return rc;
+}
+
+static void registrations_done(struct registrations *list)
+{
+	for (size_t i = 0; i < list->count; i++)
+		secret_done(&list->at[i].key);
+	free(list->at);
+}
+
+int signing_keys_pack(struct store *store, struct secret *packed, struct error *err)
+{
+	struct registrations list = {.home = store_home(store)};
+	int rc = read_registrations(store, &list, err);
+
+	for (size_t i = 0; rc == 0 && i < list.count; i++) {
+		const struct secret *key = &list.at[i].key;
+		struct bytes length = BYTES_INIT;
+
+		bytes_append_u32(&length, (uint32_t)key->len);
+		if (key->len > 0 &&
+		    (bytes_failed(&length) || secret_append(packed, length.data, length.len) != 0 ||
+			secret_append(packed, key->data, key->len) != 0))
+			rc = error_raise(err, ERR_MEMORY);
+		bytes_done(&length);
+	}
+	registrations_done(&list);
+	/* An altered estate can still be saved, for example to investigate the damage. */
+	if (rc != ERR_ESTATE_ALTERED)
+		return rc;
+	error_clear(err);
+	return 0;
+}
+
+/* Reads the next packed key, and saves it for each user who registered it and lacks its file. */
+static int unpack_key(struct bytes_reader *reader, struct registrations *list,
+    const struct file_owner *owner, struct error *err)
+{
+	struct secret key = SECRET_INIT;
+	struct bytes spki = BYTES_INIT;
+	size_t len = 0;
+	const unsigned char *der = bytes_read_blob(reader, &len);
+	int rc = secret_set(&key, der, reader->failed ? 0 : len) == 0 ? 0 : error_raise(err, ERR_MEMORY);
+
+	if (rc == 0 && (key.len == 0 || crypto_public_of_private(&key, &spki, err) != 0))
+		rc = error_raisef(err, ERR_LAB, "The snapshot contains a damaged signing key");
+	for (size_t i = 0; rc == 0 && i < list->count; i++) {
+		struct registration *at = &list->at[i];
+
+		if (at->key.len > 0 || !has_public_key(&at->user, spki.data, spki.len))
+			continue;
+		rc = kept_key_add(list->home, at->cluster_id, at->user.name, &key, owner, err);
+		if (rc == 0 && secret_copy(&at->key, &key) != 0)
+			rc = error_raise(err, ERR_MEMORY);
+	}
+	secret_done(&key);
+	bytes_done(&spki);
+	return rc;
+}
+
+int signing_keys_unpack(struct store *store, const struct secret *packed, const char *home,
+    const struct file_owner *owner, struct error *err)
+{
+	struct registrations list = {.home = home};
+	struct bytes_reader reader;
+	int rc = packed->len > 0 ? read_registrations(store, &list, err) : 0;
+
+	bytes_reader_init(&reader, packed->data, packed->len);
+	while (rc == 0 && reader.at < packed->len)
+		rc = unpack_key(&reader, &list, owner, err);
+	registrations_done(&list);
+	return rc;
+}
+
+int snapshot_each_missing_key(
+    struct estate *estate, missing_key_fn *visit, void *context, struct error *err)
+{
+	struct registrations list = {.home = store_home(estate->store)};
+	const int rc = read_registrations(estate->store, &list, err);
+
+	for (size_t i = 0; rc == 0 && i < list.count; i++) {
+		if (list.at[i].is_current && list.at[i].key.len == 0)
+			visit(context, list.at[i].cluster_id, list.at[i].user.name);
+	}
+	registrations_done(&list);
+	return rc;
+}
