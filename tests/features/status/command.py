@@ -168,8 +168,8 @@ class StatusTest(LabTest):
     def test_html_page_folds_failed_logins_and_highlights_the_lockout(self):
         self.estate.session(*["login --username bob --role crypto-user --password wrong-passw0rd"] * 30)
         self.assertEqual({row[-2]: row[-1] for row in self.rows("events") if row[2] == "bob"},
-                         {"failed: the user is locked": "18", "failed: wrong password": "10",
-                          "failed: wrong password; this failure locked the user out": "2"})
+                         {"failed the user is locked": "18", "failed wrong password": "10",
+                          "failed wrong password; this failure locked the user out": "2"})
         page = self.page()
         self.assertRegex(page, r'class="[^"]*bad[^"]*">locked<')
         self.assertRegex(page, f'<g class="(warning|bad)" data-id="{self.cluster}"')

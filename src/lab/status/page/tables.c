@@ -138,7 +138,7 @@ static void put_result(struct page *page, const struct status_event *event)
 {
 	if (event->failure[0] != '\0') {
 		page_say_toned(page, PAGE_BAD, "failed");
-		page_say(page, ": ");
+		page_say(page, " ");
 		page_say_visible(page, event->failure);
 	} else if (event->missed > 0) {
 		page_say(page, "only %u of %u HSMs applied the change", event->hsms,
