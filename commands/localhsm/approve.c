@@ -89,6 +89,18 @@ static int check(const struct args *args, struct error *err)
 	return 0;
 }
 
+static void warn_of_unregistered(struct command_context *context, const char *command)
+{
+	struct bytes lines = BYTES_INIT;
+
+	bytes_append_format(&lines, "\n  %s", command);
+	context_warn_lines_after(context,
+	    "The token needs more signatures, and some approvers have no signing key. Register "
+	    "keys for them with this command, and then sign the token again:",
+	    bytes_text(&lines));
+	bytes_done(&lines);
+}
+
 static int sign(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
 {
@@ -109,6 +121,8 @@ static int sign(struct command_context *context, const struct args *args, struct
 					      "registered, so you can't use the token to log in. "
 					      "You can use the token only to set up MFA with this "
 					      "key");
+		if (job.register_command.len > 0)
+			warn_of_unregistered(context, bytes_text(&job.register_command));
 		reply_object(reply, NULL);
 		reply_string(reply, "service", job.service);
 		if (job.token_cluster_id[0] != '\0')
@@ -124,6 +138,7 @@ static int sign(struct command_context *context, const struct args *args, struct
 		reply_end(reply);
 	}
 	json_free(job.signed_by);
+	bytes_done(&job.register_command);
 	return rc;
 }
 

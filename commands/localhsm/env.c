@@ -90,6 +90,26 @@ static void warn_of_collision(
 	bytes_done(&text);
 }
 
+static void warn_of_unnamed(struct command_context *context, const char *cluster_id)
+{
+	const struct app *app = context->app;
+	struct bytes text = BYTES_INIT, command = BYTES_INIT;
+	struct error ignored = ERROR_INIT;
+	char region[REGION_MAX + 1] = "<REGION>";
+
+	(void)!estate_region_of(app->host.estate, cluster_id, region, &ignored);
+	bytes_append_format(&text,
+	    "No variable is set for %s, because it has no name. To name the cluster, run:",
+	    cluster_id);
+	bytes_append_format(&command,
+	    "\n  localhsm cloudhsmv2 tag-resource --resource-id %s --region %s --tag-list "
+	    "Key=Name,Value=<NAME>",
+	    cluster_id, region);
+	context_warn_lines_after(context, bytes_text(&text), bytes_text(&command));
+	bytes_done(&text);
+	bytes_done(&command);
+}
+
 static int export_clusters(struct command_context *context, const struct cluster_names *clusters,
     struct bytes *script, struct error *err)
 {
@@ -100,6 +120,8 @@ static int export_clusters(struct command_context *context, const struct cluster
 		struct bytes ids = BYTES_INIT;
 		size_t first = 0;
 
+		if (variable.name[0] == '\0' && !clusters->at[i].is_deleted)
+			warn_of_unnamed(context, clusters->at[i].id);
 		if (variable.name[0] == '\0')
 			continue;
 		if (find_users_of(clusters, variable.name, &first, &ids) == 1)
@@ -167,7 +189,8 @@ const struct command command_env = {
 	"CLI don't accept names. For example, the variable for the name 'blue' is "
 	"LOCALHSM_CLUSTER_BLUE. Letters are converted to uppercase, and anything other than a "
 	"letter or digit becomes an underscore. If several names map to one variable, the command "
-	"prints a warning and leaves that variable unset. Run the command again after you create "
+	"prints a warning and leaves that variable unset. If a cluster has no name, a warning "
+	"shows the command that sets its Name tag. Run the command again after you create "
 	"or delete a cluster.\n\n"
 	"The command also exports the path of each installed library, as 'localhsm run' does: "
 	"LOCALHSM_PKCS11_MODULE, LOCALHSM_JCE_JAR, LOCALHSM_OPENSSL_ENGINE, and "

@@ -40,6 +40,11 @@ struct approve {
 	/* A JSON array of the signers' names. The caller must free it, even after a failure. */
 	struct json *signed_by;
 	unsigned signatures, required;
+	/*
+	 * If signatures are still needed and some approvers have no signing key, this command
+	 * registers keys for them. The caller must free it, even after a failure.
+	 */
+	struct bytes register_command;
 	/* True if an MFA token was signed with a key that the user hasn't registered. */
 	bool is_key_unregistered;
 };

@@ -313,7 +313,7 @@ class HintTest(LabTest):
             self.assertIn("another service. This request needs one for quorum", self.hint_for(session, lower, first))
             hint = session.ask(lower)["error"]["hint"]
             self.assertIn("only 3 can sign. These users have not registered a signing key: late.", hint)
-            (_, register), = self.steps_of(hint, CLI, {})
+            _, (_, register) = self.steps_of(hint, CLI, {"<NAME>": "late"})
             self.must(None, ["cloudhsm-cli quorum token-sign generate --service registration --token t",
                              "sign-token t bob", f"cloudhsm-cli {register} --public-key bob.pub --signed-token t"],
                       {**ADMIN, "CLOUDHSM_PIN": f"late:{PASSWORD}"})
@@ -329,7 +329,8 @@ class HintTest(LabTest):
                          "quorum token-sign generate --service key-management --filter attr.label=k --token token"):
                 session.must(line)
             self.assertIn("bob is neither the key's owner", self.hint_for(session, change, owner, bob))
-            self.assertIn("not registered a signing key: carol.", self.hint_for(session, change, owner))
+            self.assertRegex(self.hint_for(session, change, owner),
+                             r"not registered a signing key: carol\..*'localhsm approve --register <NAME>'")
 
     def test_each_hint_with_a_command_has_a_case(self):
         needed = {key for key, (program, hint) in advice.hints().items() if any(advice.commands_in(hint, program))}

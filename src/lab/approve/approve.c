@@ -9,6 +9,7 @@
 
 #include "base/error.h"
 #include "base/files.h"
+#include "base/quoted.h"
 #include "client/quorum/token-file.h"
 #include "json/json.h"
 #include "localhsm/kept-key.h"
@@ -318,6 +319,33 @@ static int sign_as_named(struct approval_job *job)
 	return rc;
 }
 
+/* Returns true if the user could approve the token after registering a signing key. */
+static bool could_approve(const struct approval_job *job, struct user_row user)
+{
+	user.quorum = true;
+	user.public_key_len = USER_PUBLIC_KEY_MAX;
+	return job->key.view.reference ? partition_user_approves_key(&user, &job->key)
+				       : partition_user_approves(&user);
+}
+
+/* Suggests the command that registers keys for the approvers who have none, if there are any. */
+static void suggest_registration(struct approval_job *job)
+{
+	struct approve *request = job->request;
+	struct bytes *command = &request->register_command;
+
+	for (size_t i = 0; i < job->n_users; i++) {
+		const struct user_row *user = &job->users[i];
+
+		if (user->quorum || partition_user_is_locked(user) || !could_approve(job, *user))
+			continue;
+		if (command->len == 0)
+			quoted_append_words(command, "localhsm", "approve", "--cluster-id",
+			    request->token_cluster_id);
+		quoted_append_words(command, "--register", user->name);
+	}
+}
+
 static int sign_quorum_token(struct approval_job *job)
 {
 	struct approve *request = job->request;
@@ -351,11 +379,18 @@ static int sign_quorum_token(struct approval_job *job)
 	for (size_t i = 0; rc == 0 && !named && i < job->n_users; i++)
 		rc = request->signatures < request->required ? sign_as(job, &job->users[i], false)
 							     : 0;
+	if (rc == 0 && !named && request->signatures < request->required)
+		suggest_registration(job);
 	if (rc != 0 || json_count(request->signed_by) > 0)
 		return rc;
 	if (request->signatures >= request->required)
 		return FAIL(job, "The token already has enough signatures. Pass the file to the "
 				 "--approval option of your command");
+	if (request->register_command.len > 0)
+		return FAIL(job,
+		    "The token has %u of %u required signatures. Sign with an approver's own key "
+		    "with --key, or register keys for the approvers who have none with '%s'",
+		    request->signatures, request->required, bytes_text(&request->register_command));
 	return FAIL(job, "The token has %u of %u required signatures. %s", request->signatures,
 	    request->required,
 	    named ? "This user has already signed the token. Sign as another approver"

@@ -11,7 +11,8 @@
 #include <string.h>
 
 #define REGISTER                                                                                   \
-	" To register a key, the user must run "                                                   \
+	" To register a key, run 'localhsm approve{cluster} --register <NAME>'. On AWS, the user " \
+	"must run "                                                                                \
 	"'{cli}user change-quorum token-sign register{cluster}'."
 
 bool approval_holds_record(const struct quorum_approval *approval, const struct token_row *token)

@@ -4,7 +4,9 @@
 Each must either produce a token file that an open session can use immediately, or fail and leave the file unchanged.
 """
 
+import base64
 import os
+import pathlib
 import shutil
 import stat
 
@@ -155,6 +157,62 @@ class ApproveTest(SigningTest):
         self.session.must("key set-attribute --filter attr.label=k --name id --value 0x01 --approval token")
         self.begin(None, LOGIN_ADMIN, f"{GENERATE} user")
         self.refuses("alice can't sign the token. The user is not an admin", "--as", "alice")
+
+    def test_approvers_without_signing_keys_are_told_to_register(self):
+        self.estate = self.lab.estate("hsm2m")
+        self.begin(None, LOGIN_ALICE, "key generate-symmetric aes --label k --key-length-bytes 16 "
+                   "--share-crypto-users bob --manage-key-quorum-value 2 --use-key-quorum-value 2",
+                   f"{GENERATE} key-management --filter attr.label=k")
+        command = f"localhsm approve --cluster-id {self.estate.clusters['source']} --register"
+        self.refuses(f"'{command} alice --register bob'")
+        self.estate.shell(f"{command} 'alice:{PASSWORD}'")
+        self.assertIn(f"\n  {command} bob\n", self.estate.lab_command("approve", "token").stderr)
+        self.estate.shell(f"{command} 'bob:{PASSWORD}'")
+        self.assertEqual(self.approve(), (["bob"], 0))
+        self.session.must("key set-attribute --filter attr.label=k --name id --value 0x01 --approval token")
+
+    def hand_over(self):
+        """Saves a snapshot, and loads it into a new estate. Returns the results of both commands."""
+        path = self.estate.path("handed.snapshot")
+        saved = self.estate.lab_command("snapshot", "save", path)
+        clusters, self.estate = self.estate.clusters, lab.Estate(self.lab, self.id().split(".")[-1])
+        self.estate.clusters = clusters
+        return saved, self.estate.lab_command("snapshot", "load", path)
+
+    def test_a_snapshot_has_the_generated_keys_and_overwrites_no_file(self):
+        self.estate = self.lab.estate(OFFICERS)
+        saved, loaded = self.hand_over()
+        self.assertEqual(saved.stderr + loaded.stderr, "")
+        self.assertEqual(stat.S_IMODE(os.stat(self.kept("admin")).st_mode), 0o600)
+        mine = pathlib.Path(self.kept("admin2"))
+        mine.write_text("my own file")
+        for _ in range(2):
+            self.estate.lab_command("snapshot", "load", saved.data["path"], "--replace")
+        self.assertEqual(mine.read_text(), "my own file")
+        self.assertEqual(sorted(os.listdir(mine.parent)), ["admin.pem", "admin2.pem", "admin2.pem.1", "admin3.pem"])
+        self.begin(None, LOGIN_ADMIN, f"{GENERATE} user")
+        self.assertEqual(self.approve(), (["admin", "admin2"], 0))
+        self.session.must(CREATE)
+
+    def test_a_snapshot_names_the_users_who_supplied_their_keys(self):
+        self.estate = self.lab.estate(OFFICERS)
+        self.estate.lab_command("approve", "--register", f"admin2:{PASSWORD}", "--key", "alice.key",
+                                "--register", f"admin3:{PASSWORD}", "--key", "bob.key")
+        os.unlink(self.kept("admin3"))
+        os.symlink(self.estate.path("bob.key"), self.kept("admin3"))
+        keys = [base64.b64decode("".join(pathlib.Path(path).read_text().splitlines()[1:-1]))
+                for path in (self.kept("admin"), self.estate.path("alice.key"), self.estate.path("bob.key"))]
+        saved, loaded = self.hand_over()
+        for result in saved, loaded:
+            self.assertEqual([user["username"] for user in result.data["missing-signing-keys"]], ["admin2", "admin3"])
+            self.assertRegex(result.stderr, r"\n  admin2 in cluster-\w+\n  admin3 in ")
+        contents = pathlib.Path(saved.data["path"]).read_bytes()
+        self.assertEqual([key[-64:] in contents for key in keys], [True, False, False])
+
+    def test_a_snapshot_without_generated_keys_keeps_the_first_format(self):
+        self.estate = self.lab.estate("quorum")
+        path = pathlib.Path(self.hand_over()[0].data["path"])
+        self.assertTrue(path.read_bytes().startswith(b"localhsm snapshot 1\n"))
 
     def test_registration(self):
         self.begin(OFFICERS, LOGIN_ADMIN, f"{GENERATE} registration")

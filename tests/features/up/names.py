@@ -124,6 +124,12 @@ class NamesTest(LabTest):
         for line in self.localhsm("env").stdout.splitlines():
             self.assertRegex(line, r"^export LOCALHSM_\w+='[^']+'$")
 
+    def test_env_says_how_to_name_a_cluster(self):
+        other = self.estate.up("other", "--region", "eu-west-1")["cluster-id"]
+        command = self.localhsm("env").stderr.splitlines()[-1].replace("<NAME>", "far")
+        found, _ = self.variables(f'{command}; eval "$(localhsm env)"')
+        self.assertEqual(found, {"LOCALHSM_CLUSTER_BLUE": self.blue, "LOCALHSM_CLUSTER_FAR": other})
+
     def test_env_unsets_deleted_and_colliding_names(self):
         self.clone()
         found, _ = self.variables('eval "$(localhsm env)"; localhsm down green --yes >&2; eval "$(localhsm env)"')
