@@ -46,17 +46,9 @@ static const struct example load_examples[] = {
     {"Restore the saved state", "snapshot load lab.snapshot --replace"},
 };
 
-static const struct reply_node missing_fields[] = {
-    {.name = "cluster-id", .type = REPLY_STRING},
-    {.name = "username", .type = REPLY_STRING},
-};
-
-static const struct reply_node missing_node = OBJECT_NODE("", missing_fields);
-
 static const struct reply_node save_members[] = {
     {.name = "path", .type = REPLY_STRING},
     {.name = "message", .type = REPLY_STRING},
-    {"missing-signing-keys", REPLY_ARRAY, REPLY_OPTIONAL, &missing_node, 1},
 };
 
 static const struct reply_node save_answer = OBJECT_NODE("", save_members);
@@ -69,49 +61,27 @@ static const struct reply_node load_members[] = {
     {.name = "backups", .type = REPLY_NUMBER},
     {.name = "replaced", .type = REPLY_BOOL},
     {.name = "config", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
-    {"missing-signing-keys", REPLY_ARRAY, REPLY_OPTIONAL, &missing_node, 1},
 };
 
 static const struct reply_node load_answer = OBJECT_NODE("", load_members);
 
-struct missing_keys {
-	struct reply *reply;
-	struct bytes lines;
-};
-
-static void show_missing_key(void *context, const char *cluster_id, const char *username)
-{
-	struct missing_keys *missing = context;
-
-	if (missing->lines.len == 0 && !bytes_failed(&missing->lines))
-		reply_array(missing->reply, "missing-signing-keys");
-	reply_object(missing->reply, NULL);
-	reply_string(missing->reply, "cluster-id", cluster_id);
-	reply_string(missing->reply, "username", username);
-	reply_end(missing->reply);
-	bytes_append_format(&missing->lines, "\n  %s in %s", username, cluster_id);
-}
-
 /* The snapshot has been saved or loaded by now, so a failure is only a warning. */
-static void show_missing_keys(struct command_context *context, struct reply *reply)
+static void warn_of_missing_keys(struct command_context *context, struct estate *estate)
 {
-	const struct app *app = context->app;
-	struct missing_keys missing = {reply, BYTES_INIT};
+	struct bytes users = BYTES_INIT;
 	struct error error = ERROR_INIT;
 
-	if (snapshot_each_missing_key(app->host.estate, show_missing_key, &missing, &error) != 0) {
+	if (snapshot_list_missing_keys(estate, &users, &error) != 0) {
 		error_prefix(&error, "Cannot tell whether the snapshot lacks any signing keys");
 		context_warn_after(context, error.text);
-	}
-	if (missing.lines.len > 0 || bytes_failed(&missing.lines)) {
-		reply_end(reply);
+	} else if (users.len > 0) {
 		context_warn_lines_after(context,
-		    "To sign tokens as the following users, you need their private keys and "
-		    "'localhsm approve <FILE> --key <PEM>'. The snapshot doesn't contain their "
-		    "signing keys:",
-		    bytes_text(&missing.lines));
+		    "The snapshot doesn't contain the signing keys of the following users. To sign "
+		    "as one of them, get the private key, and run 'localhsm approve <FILE> --key "
+		    "<PEM>':",
+		    bytes_text(&users));
 	}
-	bytes_done(&missing.lines);
+	bytes_done(&users);
 }
 
 static int run_save(struct command_context *context, const struct args *args, struct reply *reply,
@@ -129,7 +99,7 @@ static int run_save(struct command_context *context, const struct args *args, st
 	reply_string(reply, "message",
 	    "This file contains the estate's encryption key, so anyone who can read the file can "
 	    "read every key and secret in the simulated HSMs");
-	show_missing_keys(context, reply);
+	warn_of_missing_keys(context, app->host.estate);
 	reply_end(reply);
 	return 0;
 }
@@ -196,7 +166,7 @@ static int run_load(struct command_context *context, const struct args *args, st
 	if (configure_client_host(context))
 		reply_string(reply, "config", config_path(app->host.config));
 	if (app->host.estate)
-		show_missing_keys(context, reply);
+		warn_of_missing_keys(context, app->host.estate);
 	reply_end(reply);
 	return 0;
 }

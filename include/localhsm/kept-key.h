@@ -41,11 +41,10 @@ MUST_CHECK int kept_key_login(struct connection *connection, const char *home, c
 
 /*
  * Loads the private key that matches the user's registered public key. 'key' must be empty, and
- * remains empty if no stored key matches.
+ * remains empty if no stored key matches. A symbolic link leads to a key that the user supplied.
  */
-void kept_key_find(const char *home, const struct user_row *user, struct secret *key);
-/* Like kept_key_find(), but ignores symbolic links, which lead to keys that the user supplied. */
-void kept_key_find_generated(const char *home, const struct user_row *user, struct secret *key);
+void kept_key_find(
+    const char *home, const struct user_row *user, bool follows_links, struct secret *key);
 /* Like kept_key_write(), but never changes a file. If the name is taken, the key is numbered. */
 MUST_CHECK int kept_key_add(const char *home, const char *cluster_id, const char *username,
     const struct secret *key, const struct file_owner *owner, struct error *err);

@@ -18,6 +18,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+struct bytes;
 struct error;
 struct estate;
 struct file_owner;
@@ -31,13 +32,9 @@ struct ports;
 MUST_CHECK int snapshot_save(struct estate *estate, const char *path, bool replace,
     const struct file_owner *owner, struct error *err);
 
-/*
- * Calls 'visit' for each user of an HSM whose registered signing key isn't among the keys that
- * localhsm generated and saved. A snapshot of the estate lacks these keys.
- */
-typedef void missing_key_fn(void *context, const char *cluster_id, const char *username);
-MUST_CHECK int snapshot_each_missing_key(
-    struct estate *estate, missing_key_fn *visit, void *context, struct error *err);
+/* Appends a line for each user of an HSM whose signing key a snapshot of the estate would lack. */
+MUST_CHECK int snapshot_list_missing_keys(
+    struct estate *estate, struct bytes *lines, struct error *err);
 
 /* A summary of a snapshot that was loaded. */
 struct snapshot_contents {

@@ -251,6 +251,11 @@ MUST_CHECK int estate_backup_ready(struct estate *estate, const char *backup_id,
 MUST_CHECK int estate_backup_purged(
     struct estate *estate, const char *backup_id, struct error *err);
 
+/* Appends the signing keys that localhsm saved for the users of all HSMs and backups. */
+MUST_CHECK int signing_keys_pack(struct store *store, struct secret *packed, struct error *err);
+/* Saves the packed keys that the directory 'home' lacks. 'store' is the snapshot's database. */
+MUST_CHECK int signing_keys_unpack(struct store *store, const struct secret *packed,
+    const char *home, const struct file_owner *owner, struct error *err);
 /* Writes a database image, its encryption key, and the result of signing_keys_pack() to a file. */
 MUST_CHECK int snapshot_write(const char *path, bool replace, const struct file_owner *owner,
     const struct secret *key, const struct source *image, const struct secret *signing_keys,

@@ -50,7 +50,7 @@ static bool is_linked(const char *path)
 /*
  * Searches the key files of all clusters, because a clone has the same users as its source cluster.
  */
-static void find(
+void kept_key_find(
     const char *home, const struct user_row *user, bool follows_links, struct secret *key)
 {
 	glob_t files = list_files(home, "*", user->name, ".pem*");
@@ -73,16 +73,6 @@ static void find(
 		bytes_done(&spki);
 	}
 	globfree(&files);
-}
-
-void kept_key_find(const char *home, const struct user_row *user, struct secret *key)
-{
-	find(home, user, true, key);
-}
-
-void kept_key_find_generated(const char *home, const struct user_row *user, struct secret *key)
-{
-	find(home, user, false, key);
 }
 
 /* Writes "<path>.<number>" to 'copy_path', and returns true if that file exists. */
@@ -130,7 +120,8 @@ static int prepare_file(const char *home, const char *cluster_id, const char *us
 {
 	int rc;
 
-	/* The names can come from someone else's snapshot, and must not lead to another directory. */
+	/* The names can come from someone else's snapshot, and must not lead to another directory.
+	 */
 	if (strpbrk(cluster_id, "/.") || strchr(username, '/'))
 		return error_raise(err, ERR_ESTATE_ALTERED, "a cluster ID or username is invalid");
 	bytes_append_format(path, "%s/" KEPT_KEYS_DIRECTORY "/%s", home, cluster_id);

@@ -49,7 +49,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 		.n_examples = 1,                                                                   \
 		.reply = &(const struct reply_node){"", REPLY_OBJECT, 0,                           \
 		    &(const struct reply_node){setting, REPLY_STRING}, 1},                         \
-		.style = ANSWER_FIELDS, .data = (setting), .run = run                            \
+		.style = ANSWER_FIELDS, .data = (setting), .run = run                              \
 	}
 
 const struct command command_set_journal = SHOW_COMMAND("journal", "Turn the journal on or off");

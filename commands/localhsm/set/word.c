@@ -31,7 +31,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 #define SET_COMMAND(setting, word, example_table, answer)                                          \
 	.examples = (example_table), .n_examples = ARRAY_LENGTH(example_table),                    \
-	.reply = &(answer), .style = ANSWER_FIELDS, .needs = NEEDS_ESTATE | MAY_CREATE_ESTATE,   \
+	.reply = &(answer), .style = ANSWER_FIELDS, .needs = NEEDS_ESTATE | MAY_CREATE_ESTATE,     \
 	.data = &(const struct setting_word){setting, word}, .run = run
 
 static const struct reply_node lag_fields[] = {{.name = "lag", .type = REPLY_STRING}};

@@ -27,7 +27,7 @@ static int find_key(struct connection *connection, const char *home, const char 
 	    &user, &found, err);
 	connection_end_read(connection);
 	if (rc == 0 && found && (user.mfa || (user.quorum && !only_mfa)))
-		kept_key_find(home, &user, key);
+		kept_key_find(home, &user, true, key);
 	return rc;
 }
 

@@ -14,7 +14,6 @@
 #include "base/ports.h"
 #include "base/time.h"
 #include "estate/private.h"
-#include "estate/snapshot/signing-keys.h"
 #include "estate/share/private.h"
 #include "localhsm/snapshot.h"
 

@@ -1,12 +1,15 @@
-/* Matches the users' registered public keys with private keys, for saving and loading snapshots. */
-#include "estate/snapshot/signing-keys.h"
+/*
+ * Carries the signing keys that localhsm generated for users in a snapshot. The keys' part of the
+ * file is a sequence of PKCS #8 private keys, each preceded by its length. It has no names or
+ * paths, because the registered public keys say whose key each one is.
+ */
+#include "estate/private.h"
 
 #include "base/array.h"
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/secret.h"
 #include "crypto/crypto.h"
-#include "estate/private.h"
 #include "localhsm/kept-key.h"
 #include "localhsm/snapshot.h"
 #include "store/rows/partition.h"
@@ -54,7 +57,7 @@ static int add_user(struct registrations *list, const char *cluster_id, const st
 	at += list->count++;
 	*at = (struct registration){.user = *user, .is_current = is_current};
 	(void)snprintf(at->cluster_id, sizeof(at->cluster_id), "%s", cluster_id);
-	kept_key_find_generated(list->home, user, &at->key);
+	kept_key_find(list->home, user, false, &at->key);
 	return 0;
 }
 
@@ -135,7 +138,8 @@ static int unpack_key(struct bytes_reader *reader, struct registrations *list,
 	struct bytes spki = BYTES_INIT;
 	size_t len = 0;
 	const unsigned char *der = bytes_read_blob(reader, &len);
-	int rc = secret_set(&key, der, reader->failed ? 0 : len) == 0 ? 0 : error_raise(err, ERR_MEMORY);
+	int rc =
+	    secret_set(&key, der, reader->failed ? 0 : len) == 0 ? 0 : error_raise(err, ERR_MEMORY);
 
 	if (rc == 0 && (key.len == 0 || crypto_public_of_private(&key, &spki, err) != 0))
 		rc = error_raisef(err, ERR_LAB, "The snapshot contains a damaged signing key");
@@ -167,15 +171,15 @@ int signing_keys_unpack(struct store *store, const struct secret *packed, const 
 	return rc;
 }
 
-int snapshot_each_missing_key(
-    struct estate *estate, missing_key_fn *visit, void *context, struct error *err)
+int snapshot_list_missing_keys(struct estate *estate, struct bytes *lines, struct error *err)
 {
 	struct registrations list = {.home = store_home(estate->store)};
 	const int rc = read_registrations(estate->store, &list, err);
 
 	for (size_t i = 0; rc == 0 && i < list.count; i++) {
 		if (list.at[i].is_current && list.at[i].key.len == 0)
-			visit(context, list.at[i].cluster_id, list.at[i].user.name);
+			bytes_append_format(
+			    lines, "\n  %s in %s", list.at[i].user.name, list.at[i].cluster_id);
 	}
 	registrations_done(&list);
 	return rc;

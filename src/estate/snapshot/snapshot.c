@@ -10,7 +10,6 @@
 #include "base/source.h"
 #include "crypto/crypto.h"
 #include "estate/private.h"
-#include "estate/snapshot/signing-keys.h"
 #include "store/snapshot.h"
 
 #include <string.h>

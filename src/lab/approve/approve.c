@@ -171,7 +171,7 @@ static bool find_key(struct approval_job *job, const struct user_row *user)
 	if (job->n_keys > 0)
 		return false;
 	secret_done(&job->kept);
-	kept_key_find(job->request->home, user, &job->kept);
+	kept_key_find(job->request->home, user, true, &job->kept);
 	job->material = &job->kept;
 	return job->kept.len > 0;
 }

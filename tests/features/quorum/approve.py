@@ -7,6 +7,7 @@ Each must either produce a token file that an open session can use immediately, 
 import base64
 import os
 import pathlib
+import re
 import shutil
 import stat
 
@@ -204,8 +205,7 @@ class ApproveTest(SigningTest):
                 for path in (self.kept("admin"), self.estate.path("alice.key"), self.estate.path("bob.key"))]
         saved, loaded = self.hand_over()
         for result in saved, loaded:
-            self.assertEqual([user["username"] for user in result.data["missing-signing-keys"]], ["admin2", "admin3"])
-            self.assertRegex(result.stderr, r"\n  admin2 in cluster-\w+\n  admin3 in ")
+            self.assertEqual(re.findall(r"(?m)^  (\w+) in cluster-", result.stderr), ["admin2", "admin3"])
         contents = pathlib.Path(saved.data["path"]).read_bytes()
         self.assertEqual([key[-64:] in contents for key in keys], [True, False, False])
 

@@ -232,11 +232,11 @@ class StatusTest(LabTest):
         self.assertEqual([row[0] for row in self.rows("keys")], ["alpha", "bravo", "charlie", "delta", "echo"])
         events = [row[2:] for row in self.rows("events") if row[1] == self.cluster]
         self.assertEqual(events[:3], [
-            ["admin", "user created", "dave", "ok", "1"],
-            ["admin", "user created", "carol", "only 1 of 2 HSMs applied the change", "2"],
-            ["alice", "key generated", f"charlie {key}", "only 1 of 2 HSMs applied the change", "1"]])
-        self.assertEqual([(what, subject.split()[0], result) for _, what, subject, result, _ in events[3:5]],
-                         [("key generated", "alpha", "ok"), ("key generated", "echo", "ok")])
+            ["admin", "user created dave", "ok", "1"],
+            ["admin", "user created carol", "only 1 of 2 HSMs applied the change", "2"],
+            ["alice", f"key generated {key} charlie", "only 1 of 2 HSMs applied the change", "1"]])
+        self.assertEqual([(what.split()[-1], result) for _, what, result, _ in events[3:5]],
+                         [("alpha", "ok"), ("echo", "ok")])
 
     def test_change_sent_to_each_hsm_in_turn_is_one_event(self):
         self.estate = self.lab.estate("hsm1")
@@ -244,8 +244,8 @@ class StatusTest(LabTest):
         config = os.path.join(os.path.dirname(self.estate.config_path()), "cloudhsm_mgmt_util.cfg")
         self.estate.run("cloudhsm_mgmt_util", config, check=True,
                         stdin=f"loginHSM CO admin {PASSWORD}\ncreateUser CU carol {PASSWORD}\ny\nquit\n")
-        self.assertEqual([row[2:] for row in self.rows("events") if "carol" in row],
-                         [["admin", "user created", "carol", "ok", "1"]])
+        self.assertEqual([row[2:] for row in self.rows("events") if "carol" in row[3]],
+                         [["admin", "user created carol", "ok", "1"]])
 
     def test_the_report_sorts_the_labels_of_several_clusters_together(self):
         other = self.estate.up("other")["cluster-id"]

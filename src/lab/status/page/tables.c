@@ -134,6 +134,12 @@ void status_page_tokens(struct page *page, const struct status *status)
 	end_table_section(page);
 }
 
+static void put_name(struct page *page, const char *before, const char *name)
+{
+	page_say(page, "%s", *name != '\0' ? before : "");
+	page_quote(page, name);
+}
+
 static void put_result(struct page *page, const struct status_event *event)
 {
 	if (event->failure[0] != '\0') {
@@ -152,7 +158,7 @@ static void put_result(struct page *page, const struct status_event *event)
 void status_page_events(struct page *page, const struct status *status)
 {
 	static const char *const heads[] = {
-	    "Time", "Cluster or Region", "User", "Action", "Resource", "Result", "Count"};
+	    "Time", "Cluster or Region", "User", "Action", "Result", "Count"};
 
 	if (status->n_events == 0)
 		return;
@@ -164,14 +170,13 @@ void status_page_events(struct page *page, const struct status *status)
 		page_put(page, PAGE_CELL, "%s", event->source);
 		page_put_quoted(page, event->actor);
 		page_say_visible(page, event->what);
+		put_name(page, " ", event->subject);
+		put_name(page, *event->subject ? " for key " : " ", event->key);
+		put_name(page, " ", event->label);
 		page_end_block(page, PAGE_CELL);
-		page_quote(page, event->subject);
-		page_say(page, "%s", *event->subject && *event->key ? " for key " : "");
-		page_quote(page, event->label);
-		page_say(page, "%s", event->label[0] != '\0' ? " " : "");
-		page_put_quoted(page, event->key);
 		put_result(page, event);
-		page_put(page, PAGE_CELL, "%s%u", event->may_be_more ? "at least " : "", event->count);
+		page_put(
+		    page, PAGE_CELL, "%s%u", event->may_be_more ? "at least " : "", event->count);
 	}
 	end_table_section(page);
 }

@@ -130,7 +130,8 @@ static int add_change(const struct status *status, struct audit_reader *reader,
 		     : store_audit_before(reader->store, first->partition, first->number,
 			   first->session, AUDIT_LOGIN, &login, &found, err);
 
-	/* A client tries the next HSM if the user is locked, so the last HSM has the best reason. */
+	/* A client tries the next HSM if the user is locked, so the last HSM has the best reason.
+	 */
 	if (rc == 0)
 		rc = audit_read_details(
 		    reader, first->response == AUDIT_SUCCESS ? first : rows, &details, err);
