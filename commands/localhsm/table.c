@@ -78,6 +78,7 @@ static const struct mistake mistakes[] = {
     {"test", "run, drill"},
     {"setup", "up"},
     {"clone", "up --clone-of <CLUSTER> --name <NAME>"},
+    {"audit-log --label", "--key <LABEL>"},
     {"up --from", clones},
     {"up --source", clones},
     {"up --clone", clones},
