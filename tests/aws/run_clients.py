@@ -108,6 +108,17 @@ class ClientsTest(EndpointTest):
                                  AWS_REGION="us-east-1").stdout.splitlines()
         self.assertEqual([["test"] * 4, [url]], json.loads(found))
 
+    def test_fips_and_dual_stack_endpoints_reach_the_simulator(self):
+        # The source is the AWS SDKs and Tools Reference Guide, "Dual-stack and FIPS endpoints".
+        self.estate.write("variants.py", """import boto3, botocore.config
+for fips, dual in (True, False), (False, True), (True, True):
+    config = botocore.config.Config(use_fips_endpoint=fips, use_dualstack_endpoint=dual)
+    print(boto3.client("cloudhsmv2", config=config).describe_clusters()["ResponseMetadata"]["HTTPStatusCode"])
+print(boto3.client("sts").get_caller_identity()["Account"])
+""")
+        done = self.script(f"AWS_USE_FIPS_ENDPOINT=true {sys.executable} variants.py")
+        self.assertEqual(["200"] * 3 + ["111122223333"], done.stdout.split())
+
     @needs_aws_cli
     def test_old_aws_cli_is_redirected_by_name_and_by_path(self):
         done = self.script("/usr/bin/aws sts get-caller-identity --query Account\n"

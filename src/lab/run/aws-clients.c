@@ -76,13 +76,17 @@ static int write_profiles(const struct redirection *to, struct error *err)
 	return rc;
 }
 
+/* Appends the default endpoint. Its FIPS and dual-stack variants have the same address. */
 static void append_defaults(struct bytes *table, const char *url)
 {
 	const char *scheme_end = strstr(url, "://");
 
 	bytes_append_text(table, "\"defaults\": {\"hostname\": ");
 	json_print_string(scheme_end ? scheme_end + strlen("://") : url, table);
-	bytes_append_format(table, ", \"protocols\": [\"%s\"], \"signatureVersions\": [\"v4\"]}",
+	bytes_append_format(table,
+	    ", \"protocols\": [\"%s\"], \"signatureVersions\": [\"v4\"], \"variants\": ["
+	    "{\"tags\": [\"fips\"]}, {\"tags\": [\"dualstack\"]}, "
+	    "{\"tags\": [\"dualstack\", \"fips\"]}]}",
 	    strncasecmp(url, "https:", strlen("https:")) == 0 ? "https" : "http");
 }
 
