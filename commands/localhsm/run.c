@@ -427,8 +427,10 @@ static void print_line(void *to, const char *label, const char *text)
 /* Prints the libraries' diagnostics, and applies --fail-on to the exit status. */
 static void summarize(struct run *run)
 {
-	struct run_summary summary = {
-	    .has_failed = run->child.status != 0, .print = print_line, .context = run->context};
+	struct run_summary summary = {.has_failed = run->child.status != 0,
+	    .fails_on_warning = args_choice(run->args, OPT_FAIL_ON) == FAIL_ON_WARNING,
+	    .print = print_line,
+	    .context = run->context};
 	struct error failure = ERROR_INIT;
 	int rc;
 
@@ -437,13 +439,12 @@ static void summarize(struct run *run)
 	for (enum risk risk = 0; risk < RISK_COUNT; risk++)
 		summary.is_turned_off[risk] = is_turned_off(run->args, risk);
 	rc = run_summarize_diagnostics(&run->scratch, &summary, &failure);
-	if (rc != 0 &&
-	    (summary.has_failed || args_choice(run->args, OPT_FAIL_ON) == FAIL_ON_WARNING)) {
+	if (rc != 0 && (summary.has_failed || summary.fails_on_warning)) {
 		error_prefix(&failure,
 		    "Can't show the errors and warnings that the CloudHSM libraries reported");
 		context_warn(run->context, failure.text);
 	}
-	if (summary.has_failed || args_choice(run->args, OPT_FAIL_ON) != FAIL_ON_WARNING)
+	if (summary.has_failed || !summary.fails_on_warning)
 		return;
 	if (rc != 0) {
 		run->child.status = STATUS_RUN_FAILED;

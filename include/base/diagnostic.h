@@ -17,6 +17,8 @@
 #define DIAGNOSTICS_VARIABLE "LOCALHSM_RUN_DIAGNOSTICS"
 /* Lists the names of the warnings that the user has turned off, separated by spaces. */
 #define NO_WARN_VARIABLE "LOCALHSM_RUN_NO_WARN"
+/* The version of the 'localhsm run' that started this process. */
+#define RUN_VERSION_VARIABLE "LOCALHSM_RUN_VERSION"
 /* The file stops growing at this size, so that an application's retry loop can't fill the disk. */
 #define DIAGNOSTICS_SIZE_MAX (64L << 20)
 
@@ -36,6 +38,13 @@ enum diagnostic_kind {
 	 * soon as it appears and withdraws it later, because the process can be killed at any time.
 	 */
 	DIAGNOSTIC_WITHDRAWAL,
+	/*
+	 * The last two kinds are sent only if RUN_VERSION_VARIABLE is set, because the versions
+	 * of 'localhsm run' that don't set it can't parse them. Each has only a cause, which is
+	 * printed as one line.
+	 */
+	DIAGNOSTIC_SUPPRESSION, /* A warning didn't apply, because the program is a test runner. */
+	DIAGNOSTIC_MISMATCH,    /* The library's version differs from that of 'localhsm run'. */
 };
 
 /* The production risks. Each has a constant, the name that users see, and a description. */

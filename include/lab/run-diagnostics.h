@@ -31,6 +31,7 @@ typedef void run_print_fn(void *context, const char *label, const char *text);
 struct run_summary {
 	/* If false, errors and notes are omitted, because tests cause errors on purpose. */
 	bool has_failed;
+	bool fails_on_warning; /* If true, suppressed warnings are mentioned. */
 	bool is_turned_off[RISK_COUNT];
 	run_print_fn *print;
 	void *context;
@@ -44,5 +45,12 @@ struct run_summary {
  */
 MUST_CHECK int run_summarize_diagnostics(
     const struct scratch *scratch, struct run_summary *request, struct error *err);
+
+/*
+ * Under a drill, the user doesn't see the summary. This function passes the summary's reports of
+ * libraries from another version of localhsm to 'warn'. 'trial' is the baseline's directory.
+ */
+void run_relay_mismatches(
+    const char *trial, void (*warn)(void *context, const char *text), void *context);
 
 #endif

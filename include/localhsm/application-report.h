@@ -65,6 +65,19 @@ void application_warn(struct application *application, const char *log_module, c
 void application_send_to_run(const struct application *application, struct diagnostic diagnostic);
 
 /*
+ * Tells 'localhsm run' if this library is from another version of localhsm. The mutex is not
+ * required.
+ */
+void application_report_version(const struct application *application);
+
+/*
+ * Adapts an error's hint to the users of a library, because the default hints are written for
+ * cloudhsm-cli. 'program' is the library's name, such as CONFIG_JCE. Call hint_fit() afterward. The
+ * mutex is not required.
+ */
+void application_advise(const char *program, struct error *err);
+
+/*
  * Tells the user why a key search returned no results, and logs the explanation. Does nothing if
  * key_explain_absence() can't determine the reason.
  */

@@ -43,8 +43,12 @@ void risk_count_request(const struct application *application, enum risk_request
 void risk_count_search(const struct application *application, uint32_t hash, const char *label);
 
 void risk_count_login(const struct application *application, const struct connection *connection);
-/* Call this function before the application ends its own login, but not if a login was lost. */
-void risk_count_logout(const struct application *application, const struct connection *connection);
+/*
+ * Call this function before the application ends its own login, but not if a login was lost.
+ * 'closed_session' is true if the cause is the closing of the last PKCS #11 session.
+ */
+void risk_count_logout(const struct application *application, const struct connection *connection,
+    bool closed_session);
 /*
  * Counts a request that failed because no user is logged in. 'is_other_session' is true if the
  * caller knows that one PKCS #11 session logged out while another session relied on the login.
@@ -65,12 +69,10 @@ void risk_track_session(
 
 /* Returns false if the user has turned the warning off, or if this program is exempt from it. */
 bool risk_applies(enum risk risk);
-/*
- * Reports a warning, unless risk_applies() is false. 'label' names the key of a repeated search,
- * and is otherwise "".
- */
-void risk_report(const struct application *application, enum risk risk, const char *label);
-/* Withdraws a warning. 'label' must be the one that the warning was reported with. */
-void risk_withdraw(const struct application *application, enum risk risk, const char *label);
+/* Reports or withdraws a warning that the library detects without any counts. */
+void risk_report(const struct application *application, enum risk risk);
+void risk_withdraw(const struct application *application, enum risk risk);
+/* Makes the warnings give advice for Java's SunPKCS11 provider instead of naming C functions. */
+void risk_advise_for_sunpkcs11(void);
 
 #endif

@@ -5,6 +5,9 @@
 #ifndef LOCALHSM_CONFIG_HINTS_H
 #define LOCALHSM_CONFIG_HINTS_H
 
+#include <stdbool.h>
+
+struct config;
 struct hint_reader;
 
 /*
@@ -15,5 +18,12 @@ struct hint_reader;
  * Does nothing if 'client_dir' or 'file' is NULL, or if the file doesn't exist.
  */
 void config_describe_file(const char *client_dir, const char *file, struct hint_reader *reader);
+
+/*
+ * Records that a Java application supplied this configuration in a CloudHsmProviderConfig. No file
+ * was read, so hints must not mention a file or a configure tool.
+ */
+void config_mark_from_code(struct config *config);
+bool config_is_from_code(const struct config *config);
 
 #endif

@@ -393,24 +393,6 @@ int hsm_unsupported(struct error *err, const char *what, const char *advice)
 }
 
 /*
- * Replaces the default hints, which are written for cloudhsm-cli users, with advice for OpenSSL
- * users.
- */
-static void advise(struct error *err)
-{
-	if (err->code == ERR_KEY_NOT_PERMITTED)
-		error_advise(err, "On CloudHSM, this attribute defaults to false. Set it with "
-				  "'cloudhsm-cli key set-attribute'.");
-	else if (err->code == ERR_QUORUM_FAILED)
-		error_advise(err,
-		    "OpenSSL can't submit a quorum approval. Use a key that doesn't require one.");
-	else if (err->code == ERR_MFA_REQUIRED)
-		error_advise(err,
-		    "OpenSSL doesn't support MFA. Log in as a crypto user who doesn't use MFA.");
-	application_fit_hint(&application, err);
-}
-
-/*
  * Records a failure in the journal. If the application was started by 'localhsm run', the failure
  * is reported to that process too. Always invoke this function through this file's run() helper,
  * which sets up the OpenSSL context and a large enough stack.
@@ -440,7 +422,8 @@ int hsm_result(int rc, struct error *err)
 		application_ensure_log(&application);
 	}
 	application_lock(&application);
-	advise(err);
+	application_advise(application.options.program, err);
+	application_fit_hint(&application, err);
 	reword_refusal(err);
 	separator = err->hint[0] != '\0' ? error_joint(err) : "";
 	ports_log(&application.host.ports, LOG_LEVEL_ERROR, front_end.log_name, "%s%s%s", err->text,

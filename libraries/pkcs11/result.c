@@ -1,4 +1,4 @@
-/* This file logs failures, and maps each internal error to a PKCS #11 return code and advice. */
+/* This file logs failures, and maps each internal error to a PKCS #11 return code. */
 #include "libraries/pkcs11/result.h"
 
 #include "base/hints.h"
@@ -7,18 +7,13 @@
 #include "libraries/pkcs11/handle.h"
 #include "libraries/pkcs11/names.h"
 #include "localhsm/application-report.h"
+#include "localhsm/config.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#define LOG_IN "Call C_Login with the PIN <username>:<password> of a crypto user"
-#define PAD "Use CKM_CLOUDHSM_AES_KEY_WRAP_ZERO_PAD (0x8000216f), which wraps keys of any length"
-#define NO_QUORUM                                                                                  \
-	"PKCS #11 can't submit a quorum approval. Use a key that doesn't require one, or use "     \
-	"cloudhsm-cli"
 
 /*
  * The cause of this thread's most recent failure. The error's hint contains the advice for the
@@ -32,110 +27,54 @@ static _Thread_local struct {
 	CK_RV code;
 } latest;
 
-/*
- * Maps internal errors to PKCS #11 return codes. Unlisted errors map to CKR_FUNCTION_FAILED. If
- * 'advice' is set, it replaces the default hint, which is written for cloudhsm-cli users.
- */
-static const struct translation {
+/* Maps internal errors to PKCS #11 return codes. Unlisted errors map to CKR_FUNCTION_FAILED. */
+static const struct {
 	enum error_code error;
 	CK_RV code;
-	const char *advice;
 } translations[] = {
     {ERR_MEMORY, CKR_HOST_MEMORY},
-    {ERR_CREDENTIALS, CKR_PIN_INCORRECT,
-	"Use a PIN of the form <username>:<password> for a crypto user. Admins can't log in "
-	"through PKCS #11"},
+    {ERR_CREDENTIALS, CKR_PIN_INCORRECT},
     {ERR_USER_LOCKED, CKR_PIN_INCORRECT},
-    {ERR_MFA_REQUIRED, CKR_PIN_INCORRECT,
-	"C_Login doesn't support MFA. Log in as a crypto user who doesn't use MFA"},
-    {ERR_ALREADY_LOGGED_IN, CKR_USER_ALREADY_LOGGED_IN, "Call C_Logout first"},
-    {ERR_NOT_LOGGED_IN, CKR_USER_NOT_LOGGED_IN, LOG_IN},
-    {ERR_USER_REQUIRED, CKR_USER_NOT_LOGGED_IN, LOG_IN},
-    {ERR_CRYPTO_USER_REQUIRED, CKR_USER_NOT_LOGGED_IN, LOG_IN},
+    {ERR_MFA_REQUIRED, CKR_PIN_INCORRECT},
+    {ERR_ALREADY_LOGGED_IN, CKR_USER_ALREADY_LOGGED_IN},
+    {ERR_NOT_LOGGED_IN, CKR_USER_NOT_LOGGED_IN},
+    {ERR_USER_REQUIRED, CKR_USER_NOT_LOGGED_IN},
+    {ERR_CRYPTO_USER_REQUIRED, CKR_USER_NOT_LOGGED_IN},
     {ERR_HSM_DISCONNECTED, CKR_DEVICE_ERROR},
     {ERR_ANSWER_LOST, CKR_DEVICE_ERROR},
     {ERR_DATABASE_CONNECT, CKR_DEVICE_ERROR},
     {ERR_DATABASE_FULL, CKR_DEVICE_ERROR},
     {ERR_DATABASE_LOST, CKR_DEVICE_ERROR},
-    {ERR_QUORUM_REQUIRED, CKR_FUNCTION_FAILED, NO_QUORUM},
-    {ERR_QUORUM_FAILED, CKR_FUNCTION_FAILED, NO_QUORUM},
-    {ERR_KEY_AVAILABILITY, CKR_FUNCTION_FAILED},
-    {ERR_MECHANISM, CKR_FUNCTION_FAILED,
-	"The hash function is weaker than the key. Use a stronger hash function, or run "
-	"{configure-setting} --enable-ecdsa-with-weak-hash-function."},
     {ERR_KEY_NOT_SINGLE, CKR_KEY_HANDLE_INVALID},
     {ERR_KEY_NOT_PERMITTED, CKR_KEY_FUNCTION_NOT_PERMITTED},
-    {ERR_KEY_NOT_OWNER, CKR_FUNCTION_FAILED,
-	"Log in as the key's owner. Other users can use a shared key, but can't change, wrap, or "
-	"destroy it"},
     {ERR_KEY_TYPE_MISMATCH, CKR_KEY_TYPE_INCONSISTENT},
-    {ERR_KEY_LABEL, CKR_FUNCTION_FAILED, "Set CKA_LABEL to text of that length"},
     {ERR_KEY_LIMIT, CKR_DEVICE_MEMORY},
     {ERR_DATA_LENGTH, CKR_DATA_LEN_RANGE},
-    {ERR_SIGNATURE, CKR_SIGNATURE_INVALID,
-	"Use the same key pair, mechanism, and data as for signing. An ECDSA signature must be r "
-	"followed by s, not DER"},
-    {ERR_KEY_NOT_DESTROYABLE, CKR_ACTION_PROHIBITED,
-	"Create the key with CKA_DESTROYABLE true. For a token key, you can also change the "
-	"attribute with cloudhsm-cli key set-attribute"},
-    {ERR_KEY_NOT_MODIFIABLE, CKR_ACTION_PROHIBITED, "Set the attribute when you create the key"},
-    {ERR_KEY_NOT_EXTRACTABLE, CKR_KEY_UNEXTRACTABLE,
-	"To be able to wrap a key, create it with CKA_EXTRACTABLE true"},
-    {ERR_WRAP_TRUSTED, CKR_KEY_NOT_WRAPPABLE,
-	"The key has CKA_WRAP_WITH_TRUSTED set, so the wrapping key must have CKA_TRUSTED set. An "
-	"admin can set CKA_TRUSTED on a token key with cloudhsm-cli key set-attribute"},
-    {ERR_WRAP_TEMPLATE, CKR_KEY_HANDLE_INVALID,
-	"Wrap only keys that match every attribute in the wrapping key's CKA_WRAP_TEMPLATE"},
-    {ERR_UNWRAP_TEMPLATE, CKR_TEMPLATE_INCONSISTENT,
-	"Omit the attributes that the unwrapping key's CKA_UNWRAP_TEMPLATE already sets"},
-    {ERR_WRAP_TOO_LARGE, CKR_KEY_SIZE_RANGE,
-	"Use CKM_RSA_AES_KEY_WRAP, which wraps keys of any length"},
-    {ERR_WRAP_LENGTH, CKR_KEY_SIZE_RANGE, PAD},
-    {ERR_WRAP_SHORT, CKR_KEY_SIZE_RANGE, PAD},
-    {ERR_UNWRAP_FAILED, CKR_WRAPPED_KEY_INVALID,
-	"Unwrap with the matching key, and with the same mechanism and parameters that were used "
-	"for wrapping. Set CKA_KEY_TYPE to the type of the wrapped key"},
+    {ERR_SIGNATURE, CKR_SIGNATURE_INVALID},
+    {ERR_KEY_NOT_DESTROYABLE, CKR_ACTION_PROHIBITED},
+    {ERR_KEY_NOT_MODIFIABLE, CKR_ACTION_PROHIBITED},
+    {ERR_KEY_NOT_EXTRACTABLE, CKR_KEY_UNEXTRACTABLE},
+    {ERR_WRAP_TRUSTED, CKR_KEY_NOT_WRAPPABLE},
+    {ERR_WRAP_TEMPLATE, CKR_KEY_HANDLE_INVALID},
+    {ERR_UNWRAP_TEMPLATE, CKR_TEMPLATE_INCONSISTENT},
+    {ERR_WRAP_TOO_LARGE, CKR_KEY_SIZE_RANGE},
+    {ERR_WRAP_LENGTH, CKR_KEY_SIZE_RANGE},
+    {ERR_WRAP_SHORT, CKR_KEY_SIZE_RANGE},
+    {ERR_UNWRAP_FAILED, CKR_WRAPPED_KEY_INVALID},
     {ERR_DECRYPTION, CKR_ENCRYPTED_DATA_INVALID},
     {ERR_DERIVE, CKR_MECHANISM_PARAM_INVALID},
-    {ERR_SALT_LENGTH, CKR_MECHANISM_PARAM_INVALID, "Change sLen in CK_RSA_PKCS_PSS_PARAMS"},
+    {ERR_SALT_LENGTH, CKR_MECHANISM_PARAM_INVALID},
     {ERR_LIBRARY, CKR_MECHANISM_INVALID},
 };
-
-/* Advice to show to the user if an error has no hint of its own. */
-static const struct {
-	enum error_code error;
-	const char *advice;
-} fallbacks[] = {
-    {ERR_POLICY, "Use an algorithm that this cluster permits. For the permitted algorithms, see "
-		 "localhsm-policy(7). If your real cluster is not in FIPS mode, create the test "
-		 "cluster with --mode NON_FIPS"},
-    {ERR_ATTRIBUTE_VALUE, "Remove the attribute from the template, or change its value"},
-    {ERR_KEY_SIZE, "Use a key of a supported size"},
-    {ERR_KEY_NUMBERS,
-	"Import a key of a supported type and size. If your key is supported, check that the "
-	"template's integers are unsigned and big-endian"},
-    {ERR_KEY_TYPE_MISMATCH, "Use a key whose type and class match the mechanism"},
-    {ERR_DATA_LENGTH,
-	"Check the length of the input. Mechanisms such as CKM_ECDSA and CKM_RSA_PKCS_PSS expect a "
-	"hash, not the message"},
-    {ERR_DECRYPTION, "Decrypt with the matching key, and with the same parameters that were used "
-		     "for encryption. Check that the ciphertext is complete"},
-    {ERR_DERIVE, "Check the mechanism's parameters and the CKA_VALUE_LEN of the new key"},
-};
-
-static struct translation translate(const struct error *err)
-{
-	for (size_t i = 0; i < ARRAY_LENGTH(translations); i++) {
-		if (translations[i].error == err->code)
-			return translations[i];
-	}
-	return (struct translation){err->code, CKR_FUNCTION_FAILED};
-}
 
 CK_RV result_code_for_error(const struct error *err)
 {
 	application_note_result(&module.application, (int)err->code);
-	return translate(err).code;
+	for (size_t i = 0; i < ARRAY_LENGTH(translations); i++) {
+		if (translations[i].error == err->code)
+			return translations[i].code;
+	}
+	return CKR_FUNCTION_FAILED;
 }
 
 /*
@@ -215,15 +154,9 @@ void cause_restore(const struct error *cause)
 
 void log_error(const struct error *err)
 {
-	const char *advice = translate(err).advice;
 	struct error fitted = *err;
 
-	for (size_t i = 0; i < ARRAY_LENGTH(fallbacks); i++) {
-		if (fallbacks[i].error == err->code && err->hint[0] == '\0')
-			advice = fallbacks[i].advice;
-	}
-	if (advice)
-		error_set_hint(&fitted, advice);
+	application_advise(CONFIG_PKCS11, &fitted);
 	/*
 	 * When a login fails, the error's own hint explains why. Append that hint to the general
 	 * advice.

@@ -209,7 +209,7 @@ void session_close(struct session *session)
 	connection = session_connection(session);
 	if (connection_role(connection) == ROLE_NONE)
 		return;
-	risk_count_logout(&module.application, connection);
+	risk_count_logout(&module.application, connection, true);
 	if (client_logout(connection, &ignored) != 0)
 		(void)refuse_error(&ignored);
 }

@@ -4,6 +4,7 @@
 
 #include "base/names.h"
 #include "base/text.h"
+#include "libraries/pkcs11/binding.h"
 #include "localhsm/application-report.h"
 
 #include <errno.h>
@@ -28,6 +29,7 @@
 static struct {
 	unsigned n_pauses;
 	unsigned n_fork_failures;
+	pid_t failing_process; /* The process whose calls 'n_fork_failures' counts, or 0. */
 	bool has_reported_handle, has_reported_collision;
 	/* The handles of the sessions that were open in the parent process. */
 	CK_SESSION_HANDLE inherited[SESSIONS_MAX];
@@ -70,9 +72,13 @@ void watch_call(const char *name, CK_RV code)
 	if (code == CKR_OK) {
 		log_success(name);
 		count_request(name);
-	} else if (code == CKR_CRYPTOKI_NOT_INITIALIZED && module.is_open && !is_cleanup(name) &&
-		   watch.n_fork_failures++ == 0) {
-		risk_report(&module.application, RISK_USE_AFTER_FORK, "");
+	} else if (code == CKR_CRYPTOKI_NOT_INITIALIZED && module.is_open && !is_cleanup(name)) {
+		if (watch.failing_process != getpid()) {
+			watch.failing_process = getpid();
+			watch.n_fork_failures = 0;
+			risk_report(&module.application, RISK_USE_AFTER_FORK);
+		}
+		watch.n_fork_failures++;
 	}
 }
 
@@ -80,9 +86,9 @@ void watch_initialize(void)
 {
 	if (!risk_is_watched(&module.application) || !module.is_open)
 		return;
-	if (watch.n_fork_failures > 0 && watch.n_fork_failures <= FORK_PROBES_MAX)
-		risk_withdraw(&module.application, RISK_USE_AFTER_FORK, "");
-	watch.n_fork_failures = 0;
+	if (watch.failing_process == getpid() && watch.n_fork_failures <= FORK_PROBES_MAX)
+		risk_withdraw(&module.application, RISK_USE_AFTER_FORK);
+	watch.failing_process = 0;
 	watch.n_inherited = 0;
 	for (size_t i = 0; i < SESSIONS_MAX; i++) {
 		if (module.sessions[i].is_open)
@@ -95,7 +101,7 @@ static void check_inherited_handle(CK_SESSION_HANDLE handle)
 	for (size_t i = 0; i < watch.n_inherited && !watch.has_reported_handle; i++) {
 		watch.has_reported_handle = watch.inherited[i] == handle;
 		if (watch.has_reported_handle)
-			risk_report(&module.application, RISK_USE_AFTER_FORK, "");
+			risk_report(&module.application, RISK_USE_AFTER_FORK);
 	}
 }
 
@@ -119,7 +125,7 @@ static void watch_failure(const char *name, const struct session *session, CK_RV
 	if (code == CKR_OPERATION_ACTIVE && starts_operation(name) && session->thread != gettid() &&
 	    !watch.has_reported_collision) {
 		watch.has_reported_collision = true;
-		risk_report(&module.application, RISK_SHARED_SESSION, "");
+		risk_report(&module.application, RISK_SHARED_SESSION);
 	}
 	if (session->is_open && connection_role(session_connection(session)) == ROLE_NONE &&
 	    (code == CKR_USER_NOT_LOGGED_IN || code == CKR_OBJECT_HANDLE_INVALID ||
@@ -177,6 +183,8 @@ void watch_new_session(CK_SESSION_HANDLE handle)
 {
 	if (!watch.has_opened_session && watch.label_note[0] != '\0')
 		application_withdraw_note(&module.application, watch.label_note, LABEL_FIX);
+	if (risk_is_watched(&module.application) && binding_find() == BINDING_SUNPKCS11)
+		risk_advise_for_sunpkcs11();
 	watch.has_opened_session = true;
 	risk_track_session(&module.application, handle, RISK_CREATED);
 }
@@ -226,5 +234,5 @@ void watch_logout(const struct session *session)
 			other->lost_login = other != session;
 		}
 	}
-	risk_count_logout(&module.application, session_connection(session));
+	risk_count_logout(&module.application, session_connection(session), false);
 }

@@ -21,7 +21,9 @@
 static const char *const kinds[] = {[DIAGNOSTIC_ERROR] = "error",
     [DIAGNOSTIC_SECONDARY_ERROR] = "secondary",
     [DIAGNOSTIC_NOTE] = "warning",
-    [DIAGNOSTIC_WITHDRAWAL] = "withdrawal"};
+    [DIAGNOSTIC_WITHDRAWAL] = "withdrawal",
+    [DIAGNOSTIC_SUPPRESSION] = "suppression",
+    [DIAGNOSTIC_MISMATCH] = "mismatch"};
 
 const char *risk_name(enum risk risk)
 {

@@ -100,7 +100,7 @@ static void add_variables(struct bytes *text)
 {
 	static const char *const patterns[] = {"LOCALHSM_HOME=*", "LOCALHSM_CLIENT=*",
 	    "LOCALHSM_GUESS=*", "LOCALHSM_TRIAL*", (DIAGNOSTICS_VARIABLE "=*"),
-	    (NO_WARN_VARIABLE "=*")};
+	    (NO_WARN_VARIABLE "=*"), (RUN_VERSION_VARIABLE "=*")};
 
 	for (char **entry = environ; entry && *entry; entry++) {
 		for (size_t i = 0; i < ARRAY_LENGTH(patterns); i++) {

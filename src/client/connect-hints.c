@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "localhsm/api-kms.h"
 #include "localhsm/cluster-name.h"
+#include "localhsm/config-hints.h"
 #include "store/rows/estate.h"
 #include "store/rows/partition.h"
 #include "store/share.h"
@@ -17,6 +18,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define NO_ADDRESS_IN_CODE                                                                         \
+	"No reachable HSM has an address from the application's CloudHsmProviderConfig. "
+#define ITS_CA_FILE "the path of its CA certificate"
 #define MTLS_OPTIONS "--client-cert-hsm-tls-file <CERTIFICATE> --client-key-hsm-tls-file <KEY>"
 /*
  * Part of a printf format for an error hint. The hint tells the user to remove a cluster from the
@@ -205,7 +209,12 @@ static void advise_client_certificate(
 	const char *cluster_id = config_cluster_id(client->config, connection->index);
 	const struct known_cluster known = look_up(client, cluster_id);
 
-	if (client->n_connections == 1 || !known.found)
+	if (config_is_from_code(client->config))
+		error_advise(err,
+		    "%sA CloudHsmProviderConfig can't specify one. Run '{configure} " MTLS_OPTIONS
+		    "', and create the provider without a CloudHsmProviderConfig.",
+		    why);
+	else if (client->n_connections == 1 || !known.found)
 		error_advise(err, "%sRun '{configure} " MTLS_OPTIONS "'.", why);
 	else if (!needs_remove_cluster(client))
 		error_advise(err,
@@ -225,19 +234,75 @@ static bool any_reachable(const struct topology_cluster *cluster)
 	return false;
 }
 
+/*
+ * Returns the path of the cluster's CA file that 'localhsm up' wrote on this machine, or NULL if
+ * there is none. The caller frees the path.
+ */
+static char *find_ca_file(const struct client *client, const char *cluster_id)
+{
+	const char *dir = config_client_dir(client->config);
+	struct cluster_row row;
+	bool known = false;
+	char *found;
+
+	if (store_cluster_get(client->store, cluster_id, &row, &known, NULL) || !known)
+		return NULL;
+	found = row.trust_anchor ? config_find_ca_file(dir, cluster_id, row.trust_anchor) : NULL;
+	cluster_row_done(&row);
+	return found;
+}
+
+/*
+ * Adds a hint for a Java application whose code names no reachable HSM. The hint suggests an HSM of
+ * the cluster 'cluster_id', or if that is NULL, preferably one that matches the application's CA.
+ */
+static void advise_address_in_code(
+    const struct connection *connection, const char *cluster_id, struct error *err)
+{
+	const struct client *client = connection->client;
+	const char *own_ca = config_ca_file(client->config, connection->index);
+	struct hsm_row *rows = NULL;
+	bool is_advised = false;
+	size_t count = 0;
+
+	if (store_hsm_list(client->store, cluster_id, &rows, &count, NULL) != 0)
+		return;
+	for (size_t i = 0; i < count; i++) {
+		struct hsm_faults faults;
+		char *ca_file;
+
+		if (rows[i].state != HSM_ACTIVE ||
+		    topology_faults(client->store, rows[i].hsm_id, &faults, NULL) != 0 ||
+		    !faults_allow_requests(&faults))
+			continue;
+		ca_file = find_ca_file(client, rows[i].cluster_id);
+		if (!is_advised || (ca_file && strcmp(ca_file, own_ca) == 0))
+			error_advise(err,
+			    NO_ADDRESS_IN_CODE
+			    "To use cluster %s, pass %s to withHostIP(), and %s to "
+			    "withHsmCAFilePath().",
+			    rows[i].cluster_id, rows[i].ip, ca_file ? ca_file : ITS_CA_FILE);
+		is_advised = true;
+		free(ca_file);
+	}
+	if (!is_advised)
+		error_advise(err, NO_ADDRESS_IN_CODE
+		    "The estate has no reachable HSM, so create one or clear the injected faults.");
+	free(rows);
+}
+
 static void advise_disconnected(struct connection *connection, struct error *err)
 {
+	const bool is_from_code = config_is_from_code(connection->client->config);
 	struct topology_cluster cluster;
 	struct error ignored = ERROR_INIT;
 	bool found = false;
 
 	if (connection_find_cluster(connection, &cluster, &found, &ignored))
 		return;
-	if (!found) {
-		advise_absent(connection, err);
-		return;
-	}
-	if (cluster.state == CLUSTER_DELETED)
+	if ((!found || cluster.state == CLUSTER_DELETED) && is_from_code)
+		advise_address_in_code(connection, NULL, err);
+	else if (!found || cluster.state == CLUSTER_DELETED)
 		advise_absent(connection, err);
 	else if (!cluster.certificate)
 		error_advise(err,
@@ -260,6 +325,8 @@ static void advise_disconnected(struct connection *connection, struct error *err
 		    "All HSMs in cluster %s are unreachable. Run 'localhsm fault list' to see "
 		    "the injected faults, and 'localhsm fault clear' to remove them.",
 		    cluster.cluster_id);
+	else if (!connection_address_answers(connection, &cluster) && is_from_code)
+		advise_address_in_code(connection, cluster.cluster_id, err);
 	else if (!connection_address_answers(connection, &cluster))
 		advise_reconfigure(connection, cluster.cluster_id,
 		    "None of the IP addresses in the configuration file belongs to a reachable "
@@ -274,25 +341,8 @@ static void advise_disconnected(struct connection *connection, struct error *err
 	else
 		advise_client_certificate(
 		    connection, "The cluster requires a client certificate. ", err);
-	topology_cluster_done(&cluster);
-}
-
-/*
- * Returns the path of the cluster's CA file that 'localhsm up' wrote on this machine, or NULL if
- * there is none. The caller frees the path.
- */
-static char *find_ca_file(const struct client *client, const char *cluster_id)
-{
-	const char *dir = config_client_dir(client->config);
-	struct cluster_row row;
-	bool known = false;
-	char *found;
-
-	if (store_cluster_get(client->store, cluster_id, &row, &known, NULL) || !known)
-		return NULL;
-	found = row.trust_anchor ? config_find_ca_file(dir, cluster_id, row.trust_anchor) : NULL;
-	cluster_row_done(&row);
-	return found;
+	if (found)
+		topology_cluster_done(&cluster);
 }
 
 /*
@@ -324,7 +374,10 @@ static void advise_ca(struct connection *connection, struct error *err)
 		    config_ca_file(client->config, connection->index));
 		bytes_append_text(&path, "<FILE>");
 	}
-	if (client->n_connections == 1)
+	if (config_is_from_code(client->config))
+		error_advise(err, "To use this cluster, pass %s to withHsmCAFilePath().",
+		    file ? file : ITS_CA_FILE);
+	else if (client->n_connections == 1)
 		error_advise(err, "%s '{configure} --hsm-ca-cert %s'.", bytes_text(&start),
 		    bytes_text(&path));
 	else if (!needs_remove_cluster(client))

@@ -148,7 +148,8 @@ static int read_config(const char *program, const char *client_dir, const char *
 	struct config *loaded = NULL;
 	int rc = config_at(program, client_dir, file, &loaded, err);
 
-	if (rc == 0 && strcmp(program, CONFIG_CLI) != 0 && !file && !file_exists(loaded->path))
+	if (rc == 0 && strcmp(program, CONFIG_CLI) != 0 && !file && !file_exists(loaded->path) &&
+	    config_exists_for(CONFIG_CLI, loaded->client_dir))
 		rc = borrow(loaded, err);
 	else if (rc == 0)
 		rc = file ? read_tree(loaded, err) : read_own_tree(loaded, err);

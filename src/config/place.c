@@ -65,6 +65,16 @@ void config_describe_file(const char *client_dir, const char *file, struct hint_
 	reader->foreign_config = file;
 }
 
+void config_mark_from_code(struct config *config)
+{
+	config->is_from_code = true;
+}
+
+bool config_is_from_code(const struct config *config)
+{
+	return config->is_from_code;
+}
+
 enum config_state config_state_at(const char *client_dir)
 {
 	char *path = config_place(client_dir, CONFIG_FILE, CONFIG_CLI);

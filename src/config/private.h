@@ -42,6 +42,7 @@ struct config {
 	char *default_ca, *other_ca;
 	char *other_log;
 	bool is_sdk3;
+	bool is_from_code; /* See config_mark_from_code(). */
 	/*
 	 * True if this program has no configuration file of its own, and is using the user's
 	 * cloudhsm-cli configuration instead.

@@ -6,6 +6,7 @@
 
 #include "base/diagnostic.h"
 #include "base/names.h"
+#include "base/sandbox.h"
 #include "base/sentence.h"
 #include "localhsm/application.h"
 #include "localhsm/config.h"
@@ -13,6 +14,7 @@
 #include "localhsm/journal.h"
 #include "localhsm/key-absence.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -44,6 +46,27 @@ void application_send_to_run(const struct application *application, struct diagn
 		return;
 	diagnostic.library = library_name(application);
 	diagnostic_append(application->diagnostics_path, &diagnostic);
+}
+
+void application_report_version(const struct application *application)
+{
+	const char *expected = sandbox_variable(RUN_VERSION_VARIABLE);
+	const char *program = application->options.program;
+	char text[ERROR_TEXT_MAX];
+
+	if (!expected || strcmp(expected, LOCALHSM_VERSION) == 0)
+		return;
+	sentence_print(text, sizeof(text),
+	    "%s loaded a library (%s) from localhsm " LOCALHSM_VERSION
+	    ", but was started by localhsm %s, so some checks might not have run. %s",
+	    program_invocation_short_name, library_name(application), expected,
+	    program && strcmp(program, CONFIG_JCE) == 0
+		? "Use the JAR file in $LOCALHSM_JCE_JAR. To check Maven's cached copy, run "
+		  "'localhsm doctor'"
+		: "Use the library that 'localhsm env' shows");
+	application_send_to_run(
+	    application, (struct diagnostic){
+			     .kind = DIAGNOSTIC_MISMATCH, .failure = "", .cause = text, .fix = ""});
 }
 
 /*

@@ -13,6 +13,7 @@
 #include "base/secret.h"
 #include "base/visible.h"
 #include "host/home-private.h"
+#include "localhsm/application-report.h"
 #include "localhsm/client-wait.h"
 #include "localhsm/config-hints.h"
 #include "localhsm/config.h"
@@ -70,6 +71,7 @@ void application_init(struct application *application, const struct application_
 	(void)file_id_read(AT_FDCWD, "/", &application->root);
 	(void)snprintf(application->diagnostics_path, sizeof(application->diagnostics_path), "%s",
 	    diagnostics ? diagnostics : "");
+	application_report_version(application);
 }
 
 /*

@@ -2,6 +2,7 @@
 
 sources = files(
   'application.c',
+  'application-advice.c',
   'application-report.c',
   'home.c',
   'home-access.c',

@@ -17,11 +17,16 @@
 #define QUOTE(text) #text
 #define NUMBER(macro) QUOTE(macro)
 
+#define BOUNDED_CACHE                                                                              \
+	" If the keys are in a cache, limit it to fewer than 1,000 keys, and run the test until "  \
+	"the cache has reused or replaced them."
+
 static const struct warning {
-	const char *behavior; /* Follows the program's name. */
+	const char *behavior; /* Follows the program's name, and for a leak, the count. */
 	const char *cause;
-	const char *fix,
-	    *java_fix; /* 'java_fix' is NULL if the JCE provider never has this risk. */
+	/* The fixes for callers of C functions, of the JCE provider, and of SunPKCS11 if it
+	 * differs. */
+	const char *fix, *jce_fix, *sunpkcs11_fix;
 } warnings[] = {
     [RISK_REPEATED_SEARCH] = {"kept searching for keys that it had already found",
 	"On CloudHSM, every search queries every HSM. A search before each operation adds latency, "
@@ -34,19 +39,28 @@ static const struct warning {
 	"Call C_Initialize and C_Login once, at startup, and keep that session open. All other "
 	"sessions share its login. Log in again only after the login is lost.",
 	"Create one CloudHsmProvider and log in once, at startup. All threads can share the "
-	"provider."},
-    [RISK_SESSION_KEY_LEAK] = {"created at least " NUMBER(
-				   RISK_LEAKS) " session keys that it neither reused nor destroyed",
-	"Session keys count toward the HSM's limit of 3,300 or 16,666 keys. When an HSM is full, "
+	"provider.",
+	"Configure one provider and log in once, at startup. All threads can share the provider."},
+    [RISK_SESSION_KEY_LEAK] = {"session keys at once, and neither reused nor destroyed at "
+			       "least " NUMBER(RISK_LEAKS) " of them",
+	"Session keys count toward the HSM's limit of 3,300 or 16,666 keys. If they fill an HSM, "
 	"no application can create a key on it.",
-	"Call C_DestroyObject when you no longer need a key, or create the key once and reuse it.",
-	"Call destroy() when you no longer need a key, or create the key once and reuse it."},
-    [RISK_SESSION_LEAK] = {"opened at least " NUMBER(
-			       RISK_LEAKS) " sessions that it neither reused nor closed",
-	"An application can have at most 1,024 open sessions. After that, C_OpenSession returns "
-	"CKR_SESSION_COUNT.",
-	"Call C_CloseSession on every path, including after errors, or reuse sessions from a "
-	"pool."},
+	"Call C_DestroyObject when you no longer need a key, or create the key once and reuse "
+	"it." BOUNDED_CACHE,
+	"Call destroy() when you no longer need a key, or create the key once and reuse "
+	"it." BOUNDED_CACHE,
+	"Create the key once, and reuse the Key object, because SunPKCS11 destroys a session key "
+	"only after its object is garbage collected. Also reuse each SecretKeySpec, because "
+	"SunPKCS11 imports every new one as a session key."},
+    [RISK_SESSION_LEAK] = {"sessions open at once, and neither reused nor closed at "
+			   "least " NUMBER(RISK_LEAKS) " of them",
+	"Open sessions count toward the application's limit of 1,024. The application either "
+	"leaks them, or keeps them in a pool that was still growing.",
+	"Call C_CloseSession on every path, including after errors. If the sessions are in a "
+	"pool, limit the pool's size to fewer than " NUMBER(
+	    RISK_LEAKS) " sessions, for example with MaxSessions in Go's crypto11.",
+	.sunpkcs11_fix = "Finish every Cipher, Mac, and Signature operation that you start, or "
+			 "reuse the object, because each unfinished operation occupies a session."},
     [RISK_USE_AFTER_FORK] = {"used its parent's PKCS #11 state after fork(), and the call failed",
 	"A child process doesn't inherit connections, logins, or sessions, so these calls never "
 	"reach an HSM.",
@@ -56,14 +70,24 @@ static const struct warning {
 	{"logged out while its other code still needed the login, and a call failed",
 	    "All threads and sessions share one login. A logout makes their requests fail, and "
 	    "destroys their session keys.",
-	    "Call C_Logout only at shutdown. To finish with a session, call only C_CloseSession.",
+	    "Call C_Logout only at shutdown. To finish with a session, call only C_CloseSession, "
+	    "and keep at least one session open.",
 	    "Call logout() only at shutdown."},
     [RISK_SHARED_SESSION] = {"used one session from several threads at once, and a call failed",
 	"A session runs one operation of each type at a time. A real HSM responds more slowly "
-	"than localhsm, so the threads will collide more often.",
+	"than localhsm, so the threads are likely to collide more often.",
 	"Give each thread its own session, or hold a lock from the Init call until the operation "
-	"ends."},
+	"ends.",
+	.sunpkcs11_fix = "Give each thread its own Cipher, Mac, and Signature objects."},
 };
+
+/* This variant of RISK_SHARED_LOGIN is for an application that didn't call C_Logout. */
+static const struct warning last_session_warning = {
+    "closed its last session while its other code still needed the login, and a call failed",
+    "Closing an application's last session logs the application out.",
+    "Keep the session that logged in open until shutdown. All other sessions share its login."};
+
+static _Atomic bool uses_sunpkcs11;
 
 #define BIT(risk) (1U << (risk))
 /* Separate tests have good reasons to do what would be a mistake in one long-running service. */
@@ -71,7 +95,8 @@ static const struct warning {
 	(BIT(RISK_REPEATED_SEARCH) | BIT(RISK_REPEATED_LOGIN) | BIT(RISK_SESSION_KEY_LEAK) |       \
 	    BIT(RISK_SESSION_LEAK) | BIT(RISK_SHARED_LOGIN))
 
-/* All exceptions for particular programs. The patterns are those of fnmatch(). */
+/* All exceptions for particular programs. The patterns are those of fnmatch(), with
+ * FNM_EXTMATCH. */
 static const struct exemption {
 	const char *program;  /* The last component of the program's path. */
 	const char *argument; /* Any word on the command line, with a slash prepended. */
@@ -80,11 +105,10 @@ static const struct exemption {
     /* OpenSSH searches before each signature, and its users can't change that. */
     {"ssh*", "*", BIT(RISK_REPEATED_SEARCH)},
     /* Unlike pytest, these test runners don't reveal where one test ends and the next begins. */
-    {"*[Tt]est", "*", ACROSS_TESTS}, /* Go, and most suites in C and C++ */
-    {"*[Tt]ests", "*", ACROSS_TESTS},
-    {"*", "*/target/*/deps/*", ACROSS_TESTS}, /* Cargo */
+    {"@(test|*[-_.]test|*Test)?(s)", "*", ACROSS_TESTS}, /* Go, and most suites in C and C++ */
+    {"*", "*/target/*/deps/*", ACROSS_TESTS},            /* Cargo */
     {"python*", "/unittest", ACROSS_TESTS},
-    {"python*", "*/test_*.py", ACROSS_TESTS},
+    {"python*", "*/test_*([!/]).py", ACROSS_TESTS},
     {"python*", "*_test.py", ACROSS_TESTS},
     {"java", "/org.junit.*", ACROSS_TESTS},
     {"java", "/org.testng.*", ACROSS_TESTS},
@@ -106,7 +130,7 @@ static bool has_argument(const char *pattern)
 	while (!is_found && getdelim(&word, &size, '\0', file) > 0) {
 		bytes_clear(&path);
 		bytes_append_format(&path, "/%s", word);
-		is_found = fnmatch(pattern, bytes_text(&path), 0) == 0;
+		is_found = fnmatch(pattern, bytes_text(&path), FNM_EXTMATCH) == 0;
 	}
 	bytes_done(&path);
 	free(word);
@@ -114,7 +138,7 @@ static bool has_argument(const char *pattern)
 	return is_found;
 }
 
-static bool is_exempt(enum risk risk)
+static const struct exemption *find_exemption(enum risk risk)
 {
 	const bool knows_tests = getenv(CURRENT_TEST_VARIABLE) != NULL;
 
@@ -123,50 +147,103 @@ static bool is_exempt(enum risk risk)
 
 		if ((exemption->risks & BIT(risk)) != 0 &&
 		    !(knows_tests && exemption->risks == ACROSS_TESTS) &&
-		    fnmatch(exemption->program, program_invocation_short_name, 0) == 0 &&
+		    fnmatch(exemption->program, program_invocation_short_name, FNM_EXTMATCH) == 0 &&
 		    has_argument(exemption->argument))
-			return true;
+			return exemption;
 	}
-	return false;
+	return NULL;
 }
 
-bool risk_applies(enum risk risk)
+static bool is_turned_off(enum risk risk)
 {
 	const char *turned_off = sandbox_variable(NO_WARN_VARIABLE);
 
 	/* No name contains another name. */
-	return !(turned_off && strstr(turned_off, risk_name(risk))) && !is_exempt(risk);
+	return turned_off && strstr(turned_off, risk_name(risk));
+}
+
+bool risk_applies(enum risk risk)
+{
+	return !is_turned_off(risk) && !find_exemption(risk);
+}
+
+void risk_advise_for_sunpkcs11(void)
+{
+	uses_sunpkcs11 = true;
+}
+
+static bool has_too_many_keys(const struct risk_finding *finding)
+{
+	return finding->risk == RISK_SESSION_KEY_LEAK && finding->peak >= RISK_LIVE_KEYS;
 }
 
 static void send_warning(const struct application *application, enum diagnostic_kind kind,
-    enum risk risk, const char *label)
+    const struct risk_finding *finding)
 {
-	const struct warning *warning = &warnings[risk];
-	const bool is_java = strcmp(application->options.program, CONFIG_JCE) == 0;
+	const struct warning *warning =
+	    finding->closed_session ? &last_session_warning : &warnings[finding->risk];
+	const bool is_jce = strcmp(application->options.program, CONFIG_JCE) == 0;
+	const char *program = program_invocation_short_name, *fix = warning->fix;
 	char behavior[ERROR_TEXT_MAX];
 
-	if (!risk_is_watched(application) || !risk_applies(risk))
-		return;
-	if (label[0] != '\0')
-		sentence_print(behavior, sizeof(behavior), "%s %s, such as \"%s\"",
-		    program_invocation_short_name, warning->behavior, label);
-	else
-		sentence_print(behavior, sizeof(behavior), "%s %s", program_invocation_short_name,
+	if (uses_sunpkcs11 && warning->sunpkcs11_fix)
+		fix = warning->sunpkcs11_fix;
+	else if ((is_jce || uses_sunpkcs11) && warning->jce_fix)
+		fix = warning->jce_fix;
+	if (has_too_many_keys(finding))
+		sentence_print(behavior, sizeof(behavior), "%s had %zu session keys at once",
+		    program, finding->peak);
+	else if (finding->peak > 0)
+		sentence_print(behavior, sizeof(behavior), "%s had %zu %s", program, finding->peak,
 		    warning->behavior);
+	else if (finding->label[0] != '\0')
+		sentence_print(behavior, sizeof(behavior), "%s %s, such as \"%s\"", program,
+		    warning->behavior, finding->label);
+	else
+		sentence_print(behavior, sizeof(behavior), "%s %s", program, warning->behavior);
+	application_send_to_run(application, (struct diagnostic){.kind = kind,
+						 .risk = finding->risk,
+						 .failure = behavior,
+						 .cause = warning->cause,
+						 .fix = fix});
+}
+
+static void send_suppression(
+    const struct application *application, enum diagnostic_kind kind, enum risk risk)
+{
+	char text[ERROR_TEXT_MAX];
+
+	sentence_print(text, sizeof(text),
+	    "The warning [%s] was suppressed, because %s looks like a test runner. To check your "
+	    "service, run it without the test runner",
+	    risk_name(risk), program_invocation_short_name);
 	application_send_to_run(application,
-	    (struct diagnostic){.kind = kind,
-		.risk = risk,
-		.failure = behavior,
-		.cause = warning->cause,
-		.fix = is_java && warning->java_fix ? warning->java_fix : warning->fix});
+	    (struct diagnostic){.kind = kind == DIAGNOSTIC_WARNING ? DIAGNOSTIC_SUPPRESSION : kind,
+		.failure = "",
+		.cause = text,
+		.fix = ""});
 }
 
-void risk_report(const struct application *application, enum risk risk, const char *label)
+void risk_send(const struct application *application, enum diagnostic_kind kind,
+    const struct risk_finding *finding)
 {
-	send_warning(application, DIAGNOSTIC_WARNING, risk, label);
+	const struct exemption *exemption;
+
+	if (!risk_is_watched(application) || is_turned_off(finding->risk))
+		return;
+	exemption = has_too_many_keys(finding) ? NULL : find_exemption(finding->risk);
+	if (!exemption)
+		send_warning(application, kind, finding);
+	else if (exemption->risks == ACROSS_TESTS && sandbox_variable(RUN_VERSION_VARIABLE))
+		send_suppression(application, kind, finding->risk);
 }
 
-void risk_withdraw(const struct application *application, enum risk risk, const char *label)
+void risk_report(const struct application *application, enum risk risk)
 {
-	send_warning(application, DIAGNOSTIC_WITHDRAWAL, risk, label);
+	risk_send(application, DIAGNOSTIC_WARNING, &(struct risk_finding){.risk = risk});
+}
+
+void risk_withdraw(const struct application *application, enum risk risk)
+{
+	risk_send(application, DIAGNOSTIC_WITHDRAWAL, &(struct risk_finding){.risk = risk});
 }

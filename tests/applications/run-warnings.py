@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
 """Tests the production warnings of 'localhsm run', with faulty programs and the correct programs that resemble them."""
 
+import os
 import re
+import sys
 
 import lab
 from run_case import PRELUDE, RunCase
@@ -45,8 +47,8 @@ class RunWarningsTest(RunCase):
         return names
 
     def test_each_risk_is_reported_once(self):
-        self.assertEqual(["repeated-search", "session-key-leak", "session-leak", "repeated-login"],
-                         self.warnings((SEARCHES + KEYS + SESSIONS + LOGINS) * 2))
+        self.assertCountEqual(["repeated-search", "session-key-leak", "session-leak", "repeated-login"],
+                              self.warnings((SEARCHES + KEYS + SESSIONS + LOGINS) * 2))
 
     def test_following_each_fix_ends_the_warning(self):
         self.assertEqual([], self.warnings("""
@@ -104,6 +106,93 @@ for number in range(300):
     own = aes({}); encrypt(own)
     if number % 3: session.call("C_DestroyObject", own)
 """))
+
+    def test_a_slow_leak_is_reported_wherever_the_test_stops(self):
+        said = self.summary("""
+recent = []
+for _ in range(52):
+    encrypt(aes({}))
+    recent.append(aes({})); encrypt(recent[-1])
+    if len(recent) > 20: session.call("C_DestroyObject", recent.pop(0))
+for _ in range(60):
+    recent.append(aes({})); encrypt(recent[-1])
+    session.call("C_DestroyObject", recent.pop(0))
+for _ in range(51):
+    module.open()
+    for _ in range(110): session.call("C_GenerateRandom", ck.buffer(bytes(1)), 1)
+""", status=0, prelude=HELPERS)
+        self.assertRegex(said, r"(?s)1 of 2 \[session-key-leak\]: \S+ had 73 session keys at once.*"
+                               r"2 of 2 \[session-leak\]: \S+ had 52 sessions open at once.*limit the pool's size")
+
+    def test_a_finished_batch_does_not_hide_a_later_leak(self):
+        self.assertEqual(["session-key-leak"], self.warnings("""
+for each in [aes({}) for _ in range(120)]: session.call("C_DestroyObject", each)
+encrypt(key)
+""" + KEYS))
+
+    def test_a_thousand_live_keys_always_cause_the_warning(self):
+        self.assertEqual([], self.warnings("for _ in range(999): aes({})"))
+        said = self.summary("""
+made = [aes({}) for _ in range(600)]
+os.environ["PYTEST_CURRENT_TEST"] = "next"
+made.append(aes({}))
+del os.environ["PYTEST_CURRENT_TEST"]
+made += [aes({}) for _ in range(402)]
+for each in made: session.call("C_DestroyObject", each)
+""", status=0, prelude=HELPERS, suffix=["unittest"])
+        self.assertRegex(said, r"1 of 1 \[session-key-leak\]: \S+ had 1003 session keys at once \(")
+
+    def test_a_worker_does_not_share_the_pending_warning_of_its_parent(self):
+        self.assertEqual(["session-key-leak"], self.warnings("""
+batch = []
+for _ in range(60): batch.append(aes({})); encrypt(batch[-1])
+def work():
+    restart()
+    for _ in range(60): encrypt(aes({}))
+in_child(work)
+for each in batch: session.call("C_DestroyObject", each)
+"""))
+        self.assertEqual(["use-after-fork"], self.warnings("""
+def work():
+    with rejected: encrypt(key)
+    in_child(restart)
+in_child(work)
+"""))
+
+    def test_an_exemption_is_mentioned_if_warnings_fail_the_run(self):
+        def run(name, *arguments, code=KEYS):
+            *environment, _, option, program = self.application(code, 0, HELPERS)
+            done = self.estate.run("localhsm", "run", "--network", "--fail-on", "warning", "--", *environment,
+                                   "bash", "-c", 'exec -a "$0" "$@"', f"{os.path.dirname(sys.executable)}/{name}",
+                                   sys.executable, option, program, *arguments)
+            return done.status, done.stderr
+
+        for words in ["tests"], ["keys.test"], ["KeyTest"], ["python3", "suite/test_keys.py"]:
+            status, said = run(*words)
+            self.assertEqual(0, status, said)
+            self.assertRegex(said, rf"^localhsm run: The warning \[session-key-leak\] was suppressed, because "
+                                   rf"{words[0]} looks like a test runner.*\n$")
+        for words in ["attest"], ["python3", "test_data/service.py"]:
+            self.assertEqual(1, run(*words)[0], words)
+        self.assertEqual((0, ""), run("tests", code="""
+batch = []
+for _ in range(60): batch.append(aes({})); encrypt(batch[-1])
+for each in batch: session.call("C_DestroyObject", each)
+"""))
+
+    def test_a_library_from_another_version_is_reported_without_failing(self):
+        said = self.summary("", "--fail-on", "warning", status=0, prefix=["env", "LOCALHSM_RUN_VERSION=99.0.0"])
+        self.assertRegex(said, r"^localhsm run: \S+ loaded a library \(PKCS #11\) from localhsm \d\S+, but was "
+                               r"started by localhsm 99.0.0.*\n$")
+
+    def test_closing_the_last_session_gets_its_own_advice(self):
+        said = self.summary("""
+session.call("C_CloseSession")
+def work():
+    with rejected: encrypt(key, module.open())
+in_threads(1, work)
+""", status=0, prelude=HELPERS)
+        self.assertRegex(said, r"(?s)\[shared-login\]: \S+ closed its last session.*Fix: Keep the session that logged")
 
     def test_a_session_for_each_thread_is_a_leak_only_if_the_thread_ends(self):
         self.assertEqual([], self.warnings("""

@@ -290,6 +290,9 @@ class Tools(JavaTest):
                          r"new CloudHsmProvider failed \(JCE, 1 time\).\n  Cause: Incorrect .*\n  Fix: .*password")
         self.assertRegex(said, r'Note: No key was found.*"DATA".* has the label "data"')
         self.assertNotIn("Wrong-one", said)
+        self.estate.lab_command("fault", "set", "--cluster-id", self.estate.clusters["source"], "--kind", "throttled")
+        said = self.estate.run("localhsm", "run", "--network", "--", "sh", "-c", keytool, env=USER).stderr
+        self.assertRegex(said, r"Cause: .*Response Code: 187.*\n  Fix: An injected fault is throttling")
 
     def test_run_warns_about_production_risks(self):
         self.start("hsm2m")
@@ -301,6 +304,18 @@ class Tools(JavaTest):
                          re.findall(r"(?m)^Warning .* \[(.*)\]: java .*\(JCE\)", faulty))
         self.assertRegex(faulty, r'such as "searched"(?s:.*)Fix: Call destroy\(\)')
         self.assertNotIn("Warning", correct)
+
+    def test_advice_for_settings_in_code_names_values_that_work(self):
+        self.start("hsm2m")
+        self.estate.shell("openssl req -x509 -newkey ed25519 -nodes -subj /CN=other -keyout other.key -out other.crt")
+        said = self.java("-Dip.0=127.0.0.1", "-Dca.0=other.crt", "Clusters", env={}, check=False).stderr
+        address, ca = re.search(r"pass (\S+) to withHostIP\(\), and (\S+) to withHsmCAFilePath", said).groups()
+        self.assertNotIn("configure-jce", said)
+        said = self.java(f"-Dip.0={address}", "-Dca.0=other.crt", "Clusters", env={}, check=False).stderr
+        self.assertIn(f"pass {ca} to withHsmCAFilePath", said)
+        # The provider connects, and the program then fails because its user doesn't exist.
+        said = self.java(f"-Dip.0={address}", f"-Dca.0={ca}", "Clusters", env={}, check=False).stderr
+        self.assertIn("FailedLoginException", said)
 
     def test_run_and_report_include_argument_checks(self):
         self.start("hsm2m")

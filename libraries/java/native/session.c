@@ -6,6 +6,7 @@
 
 #include "base/leniency.h"
 #include "base/secret.h"
+#include "localhsm/config-hints.h"
 #include "localhsm/config.h"
 
 #include <stdlib.h>
@@ -71,9 +72,11 @@ static int apply(const struct settings *settings, struct config *config, struct 
 								    settings->logging.strings;
 	int rc = 0;
 
-	if (settings->servers.count > 0)
+	if (settings->servers.count > 0) {
+		config_mark_from_code(config);
 		rc = config_set_servers(
 		    config, settings->servers.strings, settings->servers.count, err);
+	}
 	if (rc == 0 && settings->ca_file[0] != '\0')
 		rc = config_set_ca_file(config, 0, settings->ca_file, err);
 	for (size_t i = 0; rc == 0 && i + 1 < settings->options.count; i += 2)
@@ -147,7 +150,7 @@ static int connect_to(struct application *application, const char *directory,
 
 static void session_free(struct session *session)
 {
-	risk_count_logout(&session->application, session->application.connection);
+	risk_count_logout(&session->application, session->application.connection, false);
 	application_close(&session->application);
 	free(session);
 }
@@ -264,7 +267,7 @@ int run_logout(struct call *call)
 	use_cache_clear(&call->application->keys);
 	if (connection_role(connection) == ROLE_NONE)
 		return 0;
-	risk_count_logout(call->application, connection);
+	risk_count_logout(call->application, connection, false);
 	return client_logout(connection, &call->err);
 }
 

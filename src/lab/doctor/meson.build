@@ -11,10 +11,12 @@ sources = files(
   'examine.c',
   'findings.c',
   'junit.c',
+  'maven.c',
   'openssl.c',
   'repair.c',
   'rules.c',
   'sdk3.c',
   'text.c',
 )
-doctor = static_library('doctor', sources, kwargs: layer)
+doctor = static_library('doctor', sources,
+  kwargs: layer + {'c_args': layer['c_args'] + ['-DJCE_VERSION="@0@"'.format(sdk_version)]})

@@ -5,11 +5,13 @@
 #include "base/bytes.h"
 #include "base/diagnostic.h"
 #include "base/error.h"
+#include "base/files.h"
 #include "base/hash-table.h"
 #include "base/names.h"
 #include "base/plural.h"
 #include "base/pool.h"
 #include "base/sentence.h"
+#include "base/trial.h"
 #include "lab/run.h"
 #include "lab/workspace.h"
 
@@ -22,6 +24,8 @@
 #include <sys/stat.h>
 
 #define DIAGNOSTICS_FILE "diagnostics"
+/* This file, in a trial's directory, has one line for each library from another version. */
+#define MISMATCHES_FILE "library-mismatches"
 #define LABEL "localhsm run"
 #define ERRORS_SHOWN 15
 /*
@@ -71,7 +75,7 @@ struct group_list {
 struct summary {
 	struct pool pool;
 	struct hash_table groups;
-	struct group_list errors, notes, warnings;
+	struct group_list errors, notes, warnings, suppressions, mismatches;
 	size_t n_lines;
 	struct run_summary *request;
 };
@@ -83,6 +87,8 @@ int run_collect_diagnostics(
 	char path[PATH_MAX];
 	int rc = workspace_write(scratch, DIAGNOSTICS_FILE, &empty, S_IRUSR | S_IWUSR, err);
 
+	if (rc == 0)
+		rc = variables->set(RUN_VERSION_VARIABLE, LOCALHSM_VERSION, err);
 	if (rc != 0)
 		return rc;
 	return variables->set(
@@ -123,6 +129,10 @@ static struct group_list *list_of(struct summary *summary, const struct diagnost
 {
 	if (diagnostic->kind == DIAGNOSTIC_WARNING)
 		return &summary->warnings;
+	if (diagnostic->kind == DIAGNOSTIC_SUPPRESSION)
+		return &summary->suppressions;
+	if (diagnostic->kind == DIAGNOSTIC_MISMATCH)
+		return &summary->mismatches;
 	return diagnostic->kind == DIAGNOSTIC_NOTE ? &summary->notes : &summary->errors;
 }
 
@@ -187,7 +197,10 @@ static bool is_wanted(const struct run_summary *request, const struct diagnostic
 {
 	if (diagnostic->kind == DIAGNOSTIC_WARNING)
 		return !request->is_turned_off[diagnostic->risk];
-	return request->has_failed || diagnostic->kind == DIAGNOSTIC_WITHDRAWAL;
+	if (diagnostic->kind == DIAGNOSTIC_SUPPRESSION)
+		return request->fails_on_warning;
+	return request->has_failed || diagnostic->kind == DIAGNOSTIC_WITHDRAWAL ||
+	       diagnostic->kind == DIAGNOSTIC_MISMATCH;
 }
 
 static int read_file(struct summary *summary, const char *path, struct error *err)
@@ -335,6 +348,7 @@ static void choose_all(struct summary *summary)
 	remove_withdrawn(notes);
 	array_sort(notes->items, notes->count, sizeof(*notes->items), newest_first);
 	choose(notes, DIAGNOSTIC_NOTE, NOTES_SHOWN);
+	remove_withdrawn(&summary->suppressions);
 	remove_withdrawn(&summary->warnings);
 	choose(&summary->warnings, DIAGNOSTIC_WARNING, WARNINGS_SHOWN);
 }
@@ -490,6 +504,43 @@ static void print_warnings(struct summary *summary, const char *label)
 	    "If your tests do this on purpose, add '--no-warn NAME' with the name in brackets.");
 }
 
+static void print_causes(const struct summary *summary, const struct group_list *list)
+{
+	for (size_t i = 0; i < list->count; i++)
+		print_sentences(summary, LABEL, list->items[i].group->first.cause);
+}
+
+static void save_mismatches_for_drill(const struct group_list *mismatches)
+{
+	const char *trial = getenv(TRIAL_DIRECTORY);
+	char *path = trial && mismatches->count > 0 ? path_join(trial, MISMATCHES_FILE) : NULL;
+	FILE *file = path ? fopen(path, "we") : NULL;
+
+	free(path);
+	if (!file)
+		return;
+	for (size_t i = 0; i < mismatches->count; i++)
+		(void)fprintf(file, "%s\n", mismatches->items[i].group->first.cause);
+	(void)fclose(file);
+}
+
+void run_relay_mismatches(
+    const char *trial, void (*warn)(void *context, const char *text), void *context)
+{
+	char *path = path_join(trial, MISMATCHES_FILE);
+	struct error ignored = ERROR_INIT;
+	struct bytes text = BYTES_INIT;
+
+	if (path && file_read_regular(path, DIAGNOSTICS_SIZE_MAX, &text, &ignored) == 0) {
+		char *rest = (char *)text.data;
+
+		for (const char *line = strsep(&rest, "\n"); rest; line = strsep(&rest, "\n"))
+			warn(context, line);
+	}
+	bytes_done(&text);
+	free(path);
+}
+
 int run_summarize_diagnostics(
     const struct scratch *scratch, struct run_summary *request, struct error *err)
 {
@@ -507,6 +558,9 @@ int run_summarize_diagnostics(
 			explain_failure(&summary);
 		if (request->n_warnings > 0)
 			print_warnings(&summary, has_explanation ? "\n" LABEL : LABEL);
+		print_causes(&summary, &summary.suppressions);
+		print_causes(&summary, &summary.mismatches);
+		save_mismatches_for_drill(&summary.mismatches);
 		rc = pool_check(&summary.pool, err);
 	}
 	hash_table_done(&summary.groups);

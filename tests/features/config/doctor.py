@@ -309,6 +309,19 @@ class DoctorTest(LabTest):
         self.assertIn("needs libmicrohttpd", finding["message"])
         self.assertRegex(finding["command"], "install libmicrohttpd")
 
+    def test_an_outdated_jar_in_the_maven_cache_is_replaced(self):
+        self.start()
+        self.type('eval "$(localhsm env)"; export HOME=$PWD')
+        if not self.env.get("LOCALHSM_JCE_JAR"):
+            self.skipTest("it needs the JCE provider")
+        cached = pathlib.Path(self.estate.path(".m2/repository/com/amazonaws/cloudhsm/5.18.1/cloudhsm-5.18.1.jar"))
+        cached.parent.mkdir(parents=True)
+        cached.write_text("AWS's own provider must never be overwritten")
+        self.assertIn("maven", [each["check"] for each in self.findings("skipped")])
+        cached.write_text("localhsm/internal/Native.class")
+        self.repair("maven", "differs from the installed JAR file", "warning")
+        self.assertIn("maven", [each["check"] for each in self.findings("ok")])
+
     def test_the_algorithms_that_are_reported_missing_are_those_that_fail(self):
         self.start("nonfips_keys")
         message, = (each["message"] for each in self.findings("ok") if each["check"] == "algorithms")

@@ -2,11 +2,14 @@
 #include "localhsm/host.h"
 
 #include "base/error.h"
+#include "base/hints.h"
+#include "localhsm/application-report.h"
 #include "localhsm/config.h"
 #include "unit.h"
 
 #include <ftw.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -149,6 +152,46 @@ START_TEST(a_log_that_cannot_be_written_is_a_warning)
 }
 END_TEST
 
+static bool has_fix(const char *library, enum error_code code)
+{
+	struct error err = ERROR_INIT;
+
+	err.code = code;
+	application_advise(library, &err);
+	hint_fit(&err, &(struct hint_reader){.component = library});
+	return err.hint[0] != '\0';
+}
+
+START_TEST(an_error_with_a_fix_in_one_library_has_one_in_all)
+{
+	static const char *const others[] = {CONFIG_JCE, CONFIG_DYN, CONFIG_OPENSSL_PROVIDER};
+
+	ck_assert(has_fix(CONFIG_JCE, ERR_THROTTLED));
+	for (size_t i = 0; error_at(i) != ERR_OK; i++) {
+		const enum error_code code = error_at(i);
+
+		for (size_t j = 0; j < ARRAY_LENGTH(others); j++)
+			ck_assert_msg(has_fix(others[j], code) == has_fix(CONFIG_PKCS11, code),
+			    "%s has a fix in only one of pkcs11 and %s", error_name(code),
+			    others[j]);
+	}
+}
+END_TEST
+
+START_TEST(a_library_without_any_configuration_names_its_own_file)
+{
+	struct error err = ERROR_INIT;
+	const char *warning;
+	struct host host;
+
+	host_init(&host, NULL);
+	host.program = CONFIG_PKCS11;
+	ck_assert_int_eq(host_open_client(&host, NULL, &warning, &err), ERR_CONFIG_MISSING);
+	ck_assert_ptr_nonnull(strstr(err.text, "/etc/cloudhsm-pkcs11.cfg: No such file"));
+	host_close(&host);
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("host");
@@ -159,6 +202,8 @@ int main(void)
 	tcase_add_test(tests, opening_a_client_can_be_retried_after_a_failure);
 	tcase_add_test(tests, a_client_needs_a_configured_cluster);
 	tcase_add_test(tests, a_log_that_cannot_be_written_is_a_warning);
+	tcase_add_test(tests, an_error_with_a_fix_in_one_library_has_one_in_all);
+	tcase_add_test(tests, a_library_without_any_configuration_names_its_own_file);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }
