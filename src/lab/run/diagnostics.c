@@ -10,6 +10,7 @@
 #include "base/names.h"
 #include "base/plural.h"
 #include "base/pool.h"
+#include "base/sandbox.h"
 #include "base/sentence.h"
 #include "base/trial.h"
 #include "lab/run.h"
@@ -512,7 +513,7 @@ static void print_causes(const struct summary *summary, const struct group_list 
 
 static void save_mismatches_for_drill(const struct group_list *mismatches)
 {
-	const char *trial = getenv(TRIAL_DIRECTORY);
+	const char *trial = sandbox_variable(TRIAL_DIRECTORY);
 	char *path = trial && mismatches->count > 0 ? path_join(trial, MISMATCHES_FILE) : NULL;
 	FILE *file = path ? fopen(path, "we") : NULL;
 
