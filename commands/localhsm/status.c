@@ -204,7 +204,8 @@ const struct command command_status = {
 	"Regions and a list of recent events. Unless you use --all, the page lists at most 200 "
 	"users, 200 keys, and 200 inconsistencies. Users are sorted by name, and keys are sorted "
 	"by label. In the list of events, a change that was applied to several HSMs appears only "
-	"once. An event for a key includes the key's label if the key still exists. To view a "
+	"once. Identical events share a row that shows their count and the latest time. For "
+	"key labels and the reasons for failed logins, see localhsm-audit-log(1). To view a "
 	"version of the page that updates automatically, run 'localhsm serve'.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
