@@ -1,8 +1,10 @@
 /* Opens or creates the estate in which a command runs. */
 #include "commands/localhsm/run-estate.h"
 
+#include "base/bytes.h"
 #include "base/error.h"
 #include "base/ports.h"
+#include "base/sandbox.h"
 #include "base/trial.h"
 #include "cli/command.h"
 #include "commands/localhsm/app.h"
@@ -14,10 +16,14 @@
 #include "lab/workspace.h"
 #include "localhsm/config.h"
 #include "localhsm/estate.h"
+#include "localhsm/setting.h"
 #include "localhsm/snapshot.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 /*
  * Returns true if all commands use the same client configuration directory. They might not, because
@@ -184,12 +190,52 @@ static int choose_home(
 	return rc == 0 ? environment_set("LOCALHSM_CLIENT", host->home.client, err) : rc;
 }
 
+/* Appends the group that may use the user's own estate, if there is one. */
+static void find_own_group(const struct host *host, struct bytes *group)
+{
+	struct error ignored = ERROR_INIT;
+	struct host own;
+
+	/* Inside a trial, even looking for another estate counts as an attempt to use it. */
+	if (sandbox_variable(TRIAL_DIRECTORY))
+		return;
+	host_init(&own, host->find_prefix);
+	if (host_find(&own, HOME_EDIT, &ignored) == 0)
+		(void)!host_get_group(&own, group, &ignored);
+	host_close(&own);
+}
+
+/*
+ * Lets the group use the temporary estate, and pass through the directory that contains it. Most
+ * commands don't need this access, so a failure is only a warning.
+ */
+static void share_with_group(
+    struct command_context *context, const struct scratch *scratch, const char *group)
+{
+	const struct host *host = &((const struct app *)context->app)->host;
+	struct error failure = ERROR_INIT;
+	struct stat estate;
+
+	if (host_set_group(host, group, &failure) == 0 &&
+	    (stat(host->home.estate, &estate) != 0 ||
+		chown(scratch->path, (uid_t)-1, estate.st_gid) != 0 ||
+		chmod(scratch->path, S_IRWXU | S_IXGRP) != 0))
+		error_raise(&failure, ERR_ACCESS, scratch->path, strerror(errno));
+	if (failure.code == 0)
+		return;
+	error_prefix(&failure, "Processes that run as another user can't use the temporary estate");
+	context_warn(context, failure.text);
+}
+
 int run_make_estate(struct command_context *context, const struct scratch *scratch,
     const struct fresh_contents *contents, struct error *err)
 {
 	struct app *app = context->app;
-	int rc = choose_home(&app->host, scratch, contents->has_users_client, err);
+	struct bytes group = BYTES_INIT;
+	int rc;
 
+	find_own_group(&app->host, &group);
+	rc = choose_home(&app->host, scratch, contents->has_users_client, err);
 	if (rc == 0 && contents->snapshot)
 		rc = load(context, contents, err);
 	if (rc == 0)
@@ -202,6 +248,9 @@ int run_make_estate(struct command_context *context, const struct scratch *scrat
 		rc = apply(context, contents, err);
 	if (rc == 0 && contents->n_crypto_users > 0)
 		rc = create_cluster(app, contents, err);
+	if (rc == 0 && group.len > 0)
+		share_with_group(context, scratch, bytes_text(&group));
+	bytes_done(&group);
 	/*
 	 * Creating a cluster can schedule a cleanup of outdated client configuration files. Cancel
 	 * the cleanup, because a new temporary estate has no outdated files.

@@ -49,7 +49,10 @@ struct fresh_contents {
  * database requires a network connection.
  */
 MUST_CHECK int run_use_estate(struct host *host, bool keeps_network, struct error *err);
-/* Creates an estate and a client configuration in the temporary directory. */
+/*
+ * Creates an estate and a client configuration in the temporary directory. If a group may use the
+ * user's own estate, it may use this one too.
+ */
 MUST_CHECK int run_make_estate(struct command_context *context, const struct scratch *scratch,
     const struct fresh_contents *contents, struct error *err);
 

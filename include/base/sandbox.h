@@ -18,6 +18,7 @@
 #include <limits.h>
 #include <signal.h>
 #include <stdbool.h>
+#include <sys/types.h>
 
 struct bytes;
 
@@ -57,6 +58,12 @@ const char *sandbox_next_place(const struct bytes *places, const char *name, con
  * path is too long.
  */
 MUST_CHECK bool sandbox_resolve(const char *path, char resolved[PATH_MAX]);
+
+/*
+ * If a group may enter the sandbox 'directory', gives that group the permissions 'group_bits' on
+ * 'path'. Processes that run as another user, such as a web server's workers, need this access.
+ */
+void sandbox_share(const char *directory, const char *path, mode_t group_bits);
 
 /*
  * The next two functions are for the process that creates a sandbox. On failure, they return false

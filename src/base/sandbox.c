@@ -110,6 +110,15 @@ static void add_variables(struct bytes *text)
 	}
 }
 
+void sandbox_share(const char *directory, const char *path, mode_t group_bits)
+{
+	struct stat sandbox, status;
+
+	if (stat(directory, &sandbox) == 0 && (sandbox.st_mode & S_IXGRP) &&
+	    stat(path, &status) == 0 && chown(path, (uid_t)-1, sandbox.st_gid) == 0)
+		(void)chmod(path, (status.st_mode & ALLPERMS) | group_bits);
+}
+
 bool sandbox_describe(const char *directory, const struct bytes *places)
 {
 	struct bytes text = BYTES_INIT;
@@ -127,6 +136,8 @@ bool sandbox_describe(const char *directory, const struct bytes *places)
 	is_written = file >= 0 && write(file, text.data, text.len) == (ssize_t)text.len;
 	if (file >= 0 && close(file) != 0)
 		is_written = false;
+	if (is_written)
+		sandbox_share(directory, path, S_IRGRP);
 	bytes_done(&text);
 	return is_written;
 }

@@ -39,6 +39,13 @@ localhsm snapshot save s >/dev/null
 localhsm snapshot load --replace s >/dev/null
 signs || fail "nor after a snapshot: $(cat sign.err)"
 
+step 'temporary estates have the same group'
+as_guest=(setpriv --reuid "$other" --regid "$other" --groups "$group" cloudhsm-cli key list)
+localhsm run --crypto-user "$PIN" -- "${as_guest[@]}" >/dev/null || fail "nor list keys under 'run'"
+CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=$PIN localhsm drill --only key-list:1:throttled -- "${as_guest[@]}" >drill.json ||
+	fail "nor under the drill: $(cat drill.json)"
+same 'result of the trial' recovered "$(jq -r '.data.trials[0].verdict' drill.json)"
+
 step 'and nobody else again'
 localhsm set access --owner-only >/dev/null
 ! signs || fail 'another user signs'

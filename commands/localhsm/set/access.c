@@ -90,7 +90,7 @@ const struct command command_set_access = {
 	"containers.\n\n"
 	"Group members must set LOCALHSM_HOME, and they need search (x) permission on every parent "
 	"of that directory. Make sure that you belong to the group, or you may lose write access "
-	"to the estate.\n\n"
+	"to the estate. The temporary estates of 'run' and 'drill' get the same group.\n\n"
 	"If the command fails, nothing is changed. If the command is killed, you can still use the "
 	"estate. Run the command again to finish the change.\n\n"
 	"Changing this setting creates the estate if it doesn't exist. " SHOW_DESCRIPTION,

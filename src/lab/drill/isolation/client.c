@@ -67,6 +67,8 @@ static int rewrite(const char *path, const struct bytes *text, struct error *err
 	const bool is_written =
 	    file >= 0 && write(file, text->data, text->len) == (ssize_t)text->len;
 
+	if (file >= 0)
+		file_share(file, path);
 	if ((file >= 0 && close(file) != 0) || !is_written)
 		return error_raisef(err, ERR_RUN,
 		    "Cannot write the temporary client configuration file %s: %s", path,

@@ -3,6 +3,7 @@
 
 #include "base/files.h"
 #include "base/ports.h"
+#include "base/sandbox.h"
 #include "base/scratch.h"
 
 #include <errno.h>
@@ -59,6 +60,20 @@ static bool charge(struct copy *copy, uint64_t size)
 	return true;
 }
 
+/* A process that runs as another user needs the original owner or group, if we may set them. */
+static void copy_owner(const char *to, const struct stat *status)
+{
+	if (lchown(to, status->st_uid, status->st_gid) != 0)
+		(void)!lchown(to, (uid_t)-1, status->st_gid);
+}
+
+/* The drill needs full access to its copies of directories, to fill them and to delete them. */
+static void copy_directory_rights(const char *to, const struct stat *status)
+{
+	copy_owner(to, status);
+	(void)chmod(to, (status->st_mode & ALLPERMS) | S_IRWXU);
+}
+
 static bool copy_file(const char *from, const char *to, const struct stat *status)
 {
 	const struct timespec times[] = {status->st_atim, status->st_mtim};
@@ -72,6 +87,8 @@ static bool copy_file(const char *from, const char *to, const struct stat *statu
 	if (sent >= 0 && (fchmod(out, status->st_mode & 0777) != 0 || futimens(out, times) != 0))
 		sent = -1;
 	failure = errno;
+	if (sent >= 0)
+		copy_owner(to, status);
 	if (in >= 0)
 		(void)close(in);
 	if (out >= 0)
@@ -238,8 +255,7 @@ void copy_finish(const struct copy *copy)
 
 		if (lstat(from, &status) != 0)
 			continue;
-		/* The drill needs full access to its copies, to fill them and to delete them. */
-		(void)chmod(destination(copy, from, to), (status.st_mode & ALLPERMS) | S_IRWXU);
+		copy_directory_rights(destination(copy, from, to), &status);
 		(void)utimensat(
 		    AT_FDCWD, to, (struct timespec[]){status.st_atim, status.st_mtim}, 0);
 	}
@@ -273,10 +289,11 @@ int copy_ancestors(const struct setup *setup, const char *path, struct error *er
 		struct stat status;
 		char to[PATH_MAX];
 
-		if (stat(ancestor, &status) == 0 &&
-		    mkdir(template_file(setup, ancestor, to), (status.st_mode & 0777) | S_IRWXU) !=
-			0 &&
-		    errno != EEXIST)
+		if (stat(ancestor, &status) != 0)
+			continue;
+		if (mkdir(template_file(setup, ancestor, to), S_IRWXU) == 0)
+			copy_directory_rights(to, &status);
+		else if (errno != EEXIST)
 			return raise_copy_error(path, err);
 	}
 	return pool_check(setup->pool, err);
@@ -362,10 +379,12 @@ int drill_copy_for_trial(const struct setup *setup, size_t number, struct error 
 	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(directories); i++) {
 		if (mkdir(trial_path(setup, number, directories[i], to), 0700) != 0)
 			rc = raise_copy_error(to, err);
+		sandbox_share(setup->request->workspace, to, i == 0 ? S_IXGRP : S_IRWXG);
 	}
 	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(files); i++) {
 		if (mknod(trial_path(setup, number, files[i], to), S_IFREG | 0600, 0) != 0)
 			rc = raise_copy_error(to, err);
+		sandbox_share(setup->request->workspace, to, S_IWGRP);
 	}
 	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(trees); i++) {
 		struct copy copy = {COPY_TRIAL, setup, setup->pool, setup->request->ports,

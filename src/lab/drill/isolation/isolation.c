@@ -216,11 +216,14 @@ static int place_temporary(const struct setup *setup, const char *parent, struct
 {
 	struct isolation *isolation = setup->isolation;
 	char path[PATH_MAX];
+	int rc;
 
 	if (isolation->temporary)
 		(void)rmdir(template_file(setup, isolation->temporary, path));
 	isolation->temporary = pool_format(setup->pool, "%s/" MOUNTED_TEMPORARY, parent);
-	return directory_make(template_file(setup, isolation->temporary, path), NULL, err);
+	rc = directory_make(template_file(setup, isolation->temporary, path), NULL, err);
+	sandbox_share(setup->request->workspace, path, S_IRWXG);
+	return rc;
 }
 
 /*
