@@ -36,10 +36,16 @@
 
 #define JOBS_MAX 256
 #define COPY_MEGABYTES 100
+#define LOAD_REQUESTS 60
+#define RECOVERY_SECONDS 30
+#define REQUEST_SECONDS 10
 #define NETWORK_NAMESPACE "/proc/self/ns/net"
 
 enum option {
 	OPT_COMMAND,
+	OPT_REQUEST,
+	OPT_RECOVER_WITHIN,
+	OPT_REQUESTS,
 	OPT_SNAPSHOT,
 	OPT_APPLY,
 	OPT_JOBS,
@@ -76,6 +82,27 @@ static const struct option_spec options[] = {
 	.metavar = "COMMAND",
 	.flags = OPTION_POSITIONAL | OPTION_REST | OPTION_REQUIRED,
 	.help = "The program to test, followed by its arguments"},
+    [OPT_REQUEST] = {.name = "request",
+	.type = OPTION_STRING,
+	.metavar = "COMMAND",
+	.flags = OPTION_NOT_EMPTY,
+	.help = "Test the program as a service. The drill starts the service, and repeats this "
+		"shell command, which must send one request and exit with status 0 only if the "
+		"request succeeds"},
+    [OPT_RECOVER_WITHIN] = {.name = "recover-within",
+	.type = OPTION_STRING,
+	.metavar = "SPAN",
+	.default_text = "30s",
+	.help = "With --request, the time within which the service must work again after a fault "
+		"has ended. After a restart, its startup time is added. The first start may take "
+		"this long too, and always at least 30 seconds"},
+    [OPT_REQUESTS] = {.name = "requests",
+	.type = OPTION_U64,
+	.metavar = "N",
+	.min = 1,
+	.max = 100000,
+	.default_text = "60",
+	.help = "With --request, the number of requests in the scenario 'load'"},
     [OPT_SNAPSHOT] = {.name = "snapshot",
 	.type = OPTION_PATH,
 	.metavar = "FILE",
@@ -103,7 +130,8 @@ static const struct option_spec options[] = {
 	.metavar = "TRIAL",
 	.flags = OPTION_NOT_EMPTY,
 	.help = "Run only the specified trial, and show the command's output. To run several "
-		"trials, separate their names with commas"},
+		"trials, separate their names with commas. With --request, the trials are the "
+		"scenarios"},
     [OPT_FAIL_ON] = {.name = "fail-on",
 	CHOICES(verdicts),
 	.metavar = "VERDICT",
@@ -131,7 +159,8 @@ static const struct option_spec options[] = {
 		"have no injected faults. When the drill injects a fault, the default limit is 10 "
 		"times the command's normal running time, plus 10 seconds. If the command sleeps, "
 		"its longest sleep doesn't count toward the default time limit. This allowance for "
-		"sleeping is capped at 65 seconds"},
+		"sleeping is capped at 65 seconds. With --request, this option limits each "
+		"request, and the default is 10 seconds"},
     [OPT_MAX_COPY] = {.name = "max-copy",
 	.type = OPTION_U64,
 	.metavar = "MB",
@@ -159,19 +188,50 @@ static const struct example examples[] = {
 	"drill --only CreateKey:1:throttled --output text -- localhsm kms create-key"},
 };
 
-/* Parses the --timeout option. Leaves '*seconds' unchanged if the option is absent. */
-static int read_timeout(const struct args *args, unsigned *seconds, struct error *err)
+/* Parses an option's time span. Leaves '*seconds' unchanged if the option is absent. */
+static int read_seconds(
+    const struct args *args, enum option option, unsigned *seconds, struct error *err)
 {
-	const char *text = args_text(args, OPT_TIMEOUT);
+	const char *text = args_text(args, option);
 
-	return text ? lab_timeout_read(text, seconds, err) : 0;
+	return text ? lab_timeout_read(options[option].name, text, seconds, err) : 0;
+}
+
+/* Reads the options that a service's supervisor needs too. */
+static int read_command(const struct args *args, struct drill_request *request, struct error *err)
+{
+	int rc;
+
+	request->argv = args_list(args, OPT_COMMAND, &request->argc);
+	request->only = args_text(args, OPT_ONLY);
+	request->service = (struct drill_service){args_text(args, OPT_REQUEST),
+	    (unsigned)args_number(args, OPT_REQUESTS, LOAD_REQUESTS), RECOVERY_SECONDS};
+	request->limit_seconds = request->service.request ? REQUEST_SECONDS : 0;
+	rc = read_seconds(args, OPT_TIMEOUT, &request->limit_seconds, err);
+	return rc == 0
+		   ? read_seconds(args, OPT_RECOVER_WITHIN, &request->service.recovery_seconds, err)
+		   : rc;
 }
 
 static int check(const struct args *args, struct error *err)
 {
-	unsigned seconds;
+	const bool is_service = args_has(args, OPT_REQUEST);
+	struct drill_request request;
 
-	return read_timeout(args, &seconds, err);
+	if (!is_service && (args_has(args, OPT_RECOVER_WITHIN) || args_has(args, OPT_REQUESTS)))
+		return error_raise(err, ERR_USAGE,
+		    "'--recover-within' and '--requests' apply only to a service. To test a "
+		    "service, add '--request <COMMAND>'");
+	if (is_service && args_has(args, OPT_ALL))
+		return error_raise(err, ERR_USAGE,
+		    "'--all' can't be used with '--request', because every scenario runs by "
+		    "default");
+	if (is_service && args_has(args, OPT_ALLOW_NO_RECOVERY))
+		return error_raise(err, ERR_USAGE,
+		    "'--allow-no-recovery' can't be used with '--request', which tests recovery. "
+		    "To "
+		    "report problems without failing, use '--fail-on never'");
+	return read_command(args, &request, err);
 }
 
 /*
@@ -323,12 +383,10 @@ static int run_trials(struct command_context *context, const struct args *args,
 	    .fails_fast = args_has(args, OPT_FAIL_FAST),
 	    .fail_on = read_fail_on(args),
 	    .environment = variables,
-	    .only = args_text(args, OPT_ONLY),
 	    .copy_megabytes = args_number(args, OPT_MAX_COPY, COPY_MEGABYTES),
 	};
 	int rc;
 
-	request.argv = args_list(args, OPT_COMMAND, &request.argc);
 	request.originals = args_list(args, OPT_USE_ORIGINAL, &request.n_originals);
 	if (!request.program)
 		rc = error_raisef(
@@ -336,7 +394,7 @@ static int run_trials(struct command_context *context, const struct args *args,
 	else if (!variables)
 		rc = error_raise(err, ERR_MEMORY);
 	else
-		rc = read_timeout(args, &request.limit_seconds, err);
+		rc = read_command(args, &request, err);
 	if (rc == 0)
 		rc = drill_run(&request, drill, &explanation, err);
 	print_lines(context, &explanation);
@@ -353,7 +411,8 @@ static int run_trials(struct command_context *context, const struct args *args,
 static void quote_command(const struct args *args, struct bytes *before, struct bytes *after)
 {
 	static const enum option repeated[] = {OPT_SNAPSHOT, OPT_APPLY, OPT_ALLOW_FAILED_REQUESTS,
-	    OPT_ALLOW_NO_RECOVERY, OPT_TIMEOUT, OPT_MAX_COPY};
+	    OPT_ALLOW_NO_RECOVERY, OPT_TIMEOUT, OPT_MAX_COPY, OPT_RECOVER_WITHIN, OPT_REQUESTS,
+	    OPT_REQUEST};
 	size_t count, n_originals;
 	const char *const *argv = args_list(args, OPT_COMMAND, &count);
 	const char *const *originals = args_list(args, OPT_USE_ORIGINAL, &n_originals);
@@ -424,6 +483,23 @@ static int leave_network(struct command_context *context, bool *has_network, str
 	return rc;
 }
 
+/* Supervises the service in one trial of an enclosing drill, which prints the report. */
+static int supervise(struct command_context *context, const struct args *args, struct reply *reply,
+    struct error *err)
+{
+	struct app *app = context->app;
+	struct drill_request request = {.ports = &app->host.ports};
+	struct output output;
+	const int rc = read_command(args, &request, err);
+
+	if (rc != 0)
+		return rc;
+	context_set_status(context, drill_supervise(&request) ? 0 : 1);
+	output = output_begin(args, reply);
+	output_end(&output, reply);
+	return 0;
+}
+
 static int run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
 {
@@ -438,6 +514,8 @@ static int run(struct command_context *context, const struct args *args, struct 
 	bool has_network = true;
 	int rc = app_export_password(app, err);
 
+	if (rc == 0 && args_has(args, OPT_REQUEST) && drill_is_supervisor())
+		return supervise(context, args, reply, err);
 	if (rc == 0 && contents.plan_path)
 		rc = lab_plan_read(contents.plan_path, getenv, &contents.plan, err);
 	if (rc != 0)
@@ -530,6 +608,35 @@ static void write_details(struct bytes *text)
 	    "if both baseline runs complete the same number. The result is 'silent' with the "
 	    "reason 'ignored-error'. To turn the finding off, specify --allow-failed-requests.",
 
+	    "With --request, each trial is a scenario. It starts a new instance of the service, "
+	    "waits "
+	    "until the request succeeds, and applies one condition. In 'load', there is none, and "
+	    "every request must succeed, unless you specify --allow-failed-requests. In "
+	    "'throttle', "
+	    "three requests are throttled. In 'outage', no HSM answers for eight requests. In "
+	    "'idle-outage', an outage begins and ends between two requests. In 'start-in-outage', "
+	    "the service starts while no HSM answers. In 'replace', each HSM in turn is deleted, "
+	    "and replaced by one with the same address. In 'password', the password of the "
+	    "service's user changes, and an outage and a restart follow. That scenario always "
+	    "passes, but a lockout is a warning.",
+
+	    "After the condition, the service works again when ten consecutive requests succeed, "
+	    "and it has completed an HSM operation during them. The request's own HSM calls and "
+	    "calls to KMS don't count. If requests fail only during throttling or an outage, the "
+	    "result is 'same'. If other requests fail or the service exits, the result is "
+	    "'recovered'. If the service doesn't work again in time, the result is 'stuck', and "
+	    "the drill then tries whether a restart helps. A scenario in which an outage meets a "
+	    "PKCS #11 login runs with both login behaviors. The report of 'load' shows how many "
+	    "operations, logins, searches, PKCS #11 sessions, and session keys the service needed "
+	    "per request, and omits zeros. These numbers never fail a drill.",
+
+	    "A service may stay in the foreground or become a daemon. If it exits, the drill "
+	    "restarts it, at most once a second. To stop it, the drill sends SIGTERM to all of its "
+	    "processes, and SIGKILL three seconds later. Each trial has its own network, so the "
+	    "request can use a fixed port on localhost. Without network namespaces, the trials run "
+	    "one at a time. If the request never succeeds or never reaches an HSM, the drill shows "
+	    "the output of both commands, and exits with status 1 even with '--fail-on never'.",
+
 	    "If one of localhsm's guesses about AWS affects your command, the drill adds a trial "
 	    "that simulates what happens if the guess is wrong. The trial is named 'guess:NAME', "
 	    "where NAME identifies the guess. The report has a separate section for the problems "
@@ -597,7 +704,7 @@ static void write_details(struct bytes *text)
 
 const struct command command_drill = {
     .path = "drill",
-    .summary = "Test a script or an application by injecting faults",
+    .summary = "Test a script or a service by injecting faults",
     .description =
 	"Tests whether a script or an application handles HSM and network faults correctly. Put -- "
 	"before the command.\n\n"
@@ -605,6 +712,8 @@ const struct command command_drill = {
 	"(the baseline). It then runs a series of trials. Each trial injects one fault into one "
 	"request, reruns the command if it fails, and compares the final state with the "
 	"baseline.\n\n"
+	"To test a service, add --request. The drill then repeats that request while it simulates "
+	"throttling, outages, and HSM replacements, and reports when the service worked again.\n\n"
 	"Every run uses strict mode and a private copy of your estate, and can't access your real "
 	"AWS credentials. The drill also copies the working directory, and files in your home and "
 	"script directories. It isn't a sandbox: changes to other files aren't undone.\n\n"

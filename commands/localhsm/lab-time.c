@@ -87,7 +87,7 @@ int lab_since_read(const char *text, int64_t now, int64_t *since, struct error *
 	return 0;
 }
 
-int lab_timeout_read(const char *text, unsigned *seconds, struct error *err)
+int lab_timeout_read(const char *option, const char *text, unsigned *seconds, struct error *err)
 {
 	int64_t span = 0;
 
@@ -97,9 +97,9 @@ int lab_timeout_read(const char *text, unsigned *seconds, struct error *err)
 		span = 0;
 	if (span == 0 || span > USEC_PER_DAY || span % USEC_PER_SEC != 0)
 		return error_raisef(err, ERR_USAGE,
-		    "invalid value '%s' for '--timeout <SPAN>': specify a duration such as 90s or "
+		    "invalid value '%s' for '--%s <SPAN>': specify a duration such as 90s or "
 		    "10m, in whole seconds from 1s to 1d",
-		    text);
+		    text, option);
 	*seconds = (unsigned)(span / USEC_PER_SEC);
 	return 0;
 }

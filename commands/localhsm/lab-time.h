@@ -19,8 +19,10 @@ MUST_CHECK int lab_time_read(const char *text, int64_t *time, struct error *err)
  * must appear in that order.
  */
 MUST_CHECK int lab_span_read(const char *text, int64_t *span, struct error *err);
-/* Parses a timeout between one second and one day. A number without a unit is in seconds. */
-MUST_CHECK int lab_timeout_read(const char *text, unsigned *seconds, struct error *err);
+/* Parses the named option's time limit, between one second and one day. A number without a unit is
+ * in seconds. */
+MUST_CHECK int lab_timeout_read(
+    const char *option, const char *text, unsigned *seconds, struct error *err);
 
 #define SINCE_OPTION(things)                                                                       \
 	{                                                                                          \

@@ -2,7 +2,7 @@
  * A drill is a fault-injection test for a script. It runs the script without faults to get a
  * baseline, and then runs many trials. Every trial starts from the same copy of the estate. A trial
  * injects a fault into one request, or reverses a guess, and then compares the final state with the
- * baseline.
+ * baseline. The trials of a service are scenarios instead, which lab/scenario.h describes.
  *
  * Call drill_run(), pass the result to one of the drill_write functions, and then call
  * drill_done().
@@ -16,6 +16,7 @@
 #include "base/reply-node.h"
 #include "base/trial.h"
 #include "lab/document.h"
+#include "lab/scenario.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -263,7 +264,7 @@ struct drill_trial {
 	struct drill_differences differences;
 	struct drill_lapse lapse;
 	enum trial_library library; /* The library that the affected process had loaded. */
-	struct drill_step *steps; /* In chronological order. A long list is shortened. */
+	struct drill_step *steps;   /* In chronological order. A long list is shortened. */
 	size_t n_steps;
 	/* True if the command wrapped, unwrapped, or replicated fewer keys than in the baseline. */
 	bool lacks_copy;
@@ -275,6 +276,7 @@ struct drill_trial {
 	size_t n_wraps;
 	/* The guesses that localhsm relied on during this trial. */
 	struct guess_set guesses;
+	struct drill_scenario scenario;
 };
 /*
  * Returns true if this trial injects the same fault as an earlier one, but under different
@@ -290,6 +292,7 @@ bool drill_has_timeout(const struct drill_trial *trial);
  * severity is normally trial->verdict. There is one exception: if a DRILL_STUCK command timed out,
  * damaged a resource, or never recovered, the function returns the more severe DRILL_SILENT.
  * Staying down doesn't count if it happens only when the PKCS #11 library loses its login.
+ * Failed requests in the scenario 'load' are as severe as DRILL_SILENT, too.
  */
 enum drill_verdict drill_severity(const struct drill_trial *trial);
 
@@ -303,8 +306,16 @@ void drill_names_add(struct pool *pool, struct drill_names *names, const char *n
 /* Appends the first few paths, escaped and separated by commas, and the number of other paths. */
 void drill_append_paths(const struct drill_names *paths, struct bytes *out);
 
+/* Says how to test a service. */
+struct drill_service {
+	const char *request; /* A shell command, or NULL if the tested command isn't a service. */
+	unsigned n_requests; /* The length of the scenario 'load'. */
+	unsigned recovery_seconds;
+};
+
 struct drill {
 	struct pool pool;
+	struct drill_service service;
 	const char *const *argv; /* The tested command and its arguments. */
 	size_t argc;
 	/*
@@ -375,6 +386,7 @@ void drill_done(struct drill *drill);
 struct drill_request {
 	const char *const *argv; /* The command to test and its arguments. */
 	size_t argc;
+	struct drill_service service;
 	const char *program; /* The path of the localhsm executable. */
 	/*
 	 * The temporary directory for the trials. Its "estate" subdirectory must contain the estate
@@ -409,7 +421,7 @@ struct drill_request {
 	const char *only;
 	/*
 	 * The time limit for each run of the command. If it is 0, the limit is based on how long
-	 * the baseline run takes.
+	 * the baseline run takes. For a service, it limits each request, and can't be 0.
 	 */
 	unsigned limit_seconds;
 	/* The size limit for the working directory. It also scales the limits for other copies. */
@@ -433,6 +445,14 @@ MUST_CHECK int drill_copy_client(const char *client, bool is_own, const char *wo
  */
 MUST_CHECK int drill_run(const struct drill_request *request, struct drill *drill,
     struct bytes *explanation, struct error *err);
+
+/*
+ * Inside each trial of a service, drill_run() starts 'localhsm drill' again, as the service's
+ * supervisor. If drill_is_supervisor() returns true, call drill_supervise() instead of drill_run().
+ * It returns false if the service couldn't be tested.
+ */
+bool drill_is_supervisor(void);
+bool drill_supervise(const struct drill_request *request);
 
 /* The results of a drill, and the options for printing them. */
 struct drill_view {

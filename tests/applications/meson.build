@@ -104,10 +104,12 @@ foreach name : ['host_process', 'kills']
 endforeach
 
 unsanitized += [['its programs end without freeing what they have opened', ['applications/program_exit']],
-  [foreign_host, ['applications/node']]]
+  [foreign_host, ['applications/drill-daemon', 'applications/node']]]
 if not is_sanitized
   test('applications/program_exit', python, args: files('program_exit.py'), depends: openssl_tested, env: openssl_env,
     suite: 'applications', timeout: 120)
+  test('applications/drill-daemon', bash, args: files('drill-daemon.sh'), depends: openssl_tested, env: openssl_env,
+    suite: ['applications', 'thorough'], timeout: 180)
   test('applications/node', bash, args: files('node.sh'), depends: openssl_tested, env: openssl_env,
     suite: ['applications', 'openssl'], timeout: 120)
 

@@ -44,6 +44,7 @@ benchmark('migrate', python, args: files('migrate.py'), depends: tested, env: te
 benchmark('runbook', python, args: files('runbook.py'), depends: tested, env: test_env, timeout: 1800)
 benchmark('refusals', python, args: files('refusals.py'), depends: [programs, evp, softhsm], env: interop_env,
   timeout: 900)
+benchmark('service', bash, args: files('service.sh'), depends: openssl_tested, env: openssl_env, timeout: 600)
 if 'engine' in openssl_modules
   benchmark('tls', bash, args: files('tls.sh'), depends: openssl_tested, env: openssl_env, timeout: 300)
 endif

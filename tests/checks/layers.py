@@ -46,6 +46,7 @@ LAYERS = {
     "src/lab/drill/checks": [],
     "src/lab/drill/isolation": [],
     "src/lab/drill/output": ["src/json", "src/lab/document"],
+    "src/lab/drill/service": ["src/store", "src/partition", "src/topology"],
     "src/lab/drill/state": STORAGE + ["src/partition", "src/kms"],
     "src/lab/inventory": STORAGE + ["src/partition", "src/topology", "src/kms", "src/lab/inventory-reader"],
     "src/lab/key": [],

@@ -14,7 +14,6 @@ foreach page, not_run : {
   'docs/importing': 0,
   'docs/lab': 0,
   'docs/migrating': 1,
-  'docs/parity': 1,
   'docs/plan': 0,
   'docs/quorum': 4,
   'docs/report': 0,
@@ -35,14 +34,18 @@ foreach page, not_run : {
     depends: tested, env: test_env, suite: ['runbooks', name in ['concepts', 'tour'] ? [] : 'thorough'], timeout: 120)
 endforeach
 
-unsanitized += [[foreign_host, ['docs/readme', 'docs/chain/applications', 'docs/chain/java', 'docs/chain/services',
-  'docs/chain/softhsm']]]
+unsanitized += [[foreign_host, ['docs/readme', 'docs/chain/applications', 'docs/chain/java', 'docs/chain/parity',
+  'docs/chain/services', 'docs/chain/softhsm']]]
 # These pages load our libraries into programs that aren't instrumented, so they can't run under a sanitizer.
 if not is_sanitized
   test('docs/readme', python, args: files('readme.py'), depends: [tested, pkcs11_module],
     env: test_env + own_crypto + {'LOCALHSM_TEST_PKCS11': pkcs11_module.full_path()}, suite: 'runbooks', timeout: 120)
   test('docs/chain/applications', python, args: [files('chain.py'), 'bash', 'docs/applications' + '.md', '5'],
     depends: [tested, openssl_tested], env: openssl_env, suite: ['runbooks', 'thorough'], timeout: 120)
+  foreach page, not_run : {'docs/parity': 2, 'docs/services': 0}
+    test('docs/chain' / page.split('/')[-1], python, args: [files('chain.py'), 'sh', page + '.md', not_run.to_string()],
+      depends: [tested, openssl_tested], env: openssl_env, suite: ['runbooks', 'thorough'], timeout: 240)
+  endforeach
   test('docs/chain/softhsm', python, args: [files('chain.py'), 'sh', 'docs/softhsm' + '.md', '1'],
     depends: [tested, pkcs11_module], env: test_env + {'LOCALHSM_TEST_PKCS11': pkcs11_module.full_path()},
     suite: 'runbooks', timeout: 120)
@@ -51,9 +54,6 @@ endif
 if tests_java and not is_sanitized
   test('docs/chain/java', python, args: [files('chain.py'), 'bash', 'docs/java' + '.md', '4'],
     depends: [programs, jce], env: java_env, suite: ['runbooks', 'thorough'], timeout: 120)
-  test('docs/chain/services', python, args: [files('chain.py'), 'sh', 'docs/services' + '.md', '0'],
-    depends: [programs, jce, pkcs11_module], env: java_env + {'LOCALHSM_TEST_PKCS11': pkcs11_module.full_path()},
-    suite: ['runbooks', 'thorough'], timeout: 240)
 endif
 
 # Run the pages that use the AWS CLI without network access, so that they can't reach AWS.

@@ -100,8 +100,9 @@ unsanitized += [[beside_faketime, ['features/cluster/dates']], [foreign_host, ['
 feature_tests += is_sanitized ? {} : {'cluster/dates': [], 'strict/leniencies': ['thorough']}
 unsanitized += [[foreign_host, ['features/apply/known_keys']]]
 feature_tests += is_sanitized ? {} : {'apply/known_keys': []}
-unsanitized += [[foreign_host, ['features/drill/applications']]]
-feature_tests += is_sanitized ? {} : {'drill/applications': []}
+unsanitized += [[foreign_host, ['features/drill/applications', 'features/drill/service',
+  'features/drill/supervision']]]
+feature_tests += is_sanitized ? {} : {'drill/applications': [], 'drill/service': [], 'drill/supervision': ['thorough']}
 unsanitized += [['its trials would take too long', ['features/drill/mutation', 'features/migration/runbook_drill']]]
 feature_tests += is_sanitized ? {} : {'drill/mutation': ['long'], 'migration/runbook_drill': ['long']}
 

@@ -6,6 +6,7 @@ sources = files(
   'page.c',
   'page-flow.c',
   'page-form.c',
+  'page-plot.c',
   'page-table.c',
   'screen.c',
   'verdict.c',

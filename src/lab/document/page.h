@@ -170,6 +170,16 @@ struct page_flow_edge {
  */
 void page_flow(struct page *page, const struct page_flow_edge *edges, size_t n);
 
+/* A request in a plot, or a shaded period if 'is_band' is true. */
+struct page_plot_mark {
+	unsigned start_ms, duration_ms;
+	enum page_tone
+	    tone; /* A request is drawn as a dot if it is PAGE_GOOD, or else as a cross. */
+	bool is_band;
+};
+/* Plots requests, with time across and duration up. The page must be HTML. */
+void page_plot(struct page *page, const char *label, const struct page_plot_mark *marks, size_t n);
+
 /* Closes the previous block, and returns the output buffer so that the caller can append markup. */
 struct bytes *page_raw(struct page *page);
 /*

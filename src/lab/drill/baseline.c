@@ -141,35 +141,34 @@ static int adapt_isolation(
 	return rc;
 }
 
-/*
- * If the sandbox caused errors in the first baseline run, adjusts the sandbox and repeats that run.
- * This continues until there is nothing left to adjust.
- */
-static int retry_after_obstacles(struct setup *setup, struct drill_trial *run, struct error *err)
+int baseline_run_first(struct setup *setup, struct drill_trial *trial, struct error *err)
 {
+	const struct drill_trial planned = *trial;
+
+	setup->n_baseline_runs = 1;
 	for (;;) {
 		char path[PATH_MAX];
-		bool has_adapted;
-		int rc = adapt_isolation(setup, run->runs, &has_adapted, err);
+		bool has_adapted = false;
+		int rc = drill_run_workers(setup, trial, 1, 0, DRILL_VERDICTS, err);
 
+		if (rc == 0)
+			rc = adapt_isolation(setup, trial->runs, &has_adapted, err);
 		if (rc != 0 || !has_adapted)
 			return rc;
 		(void)trial_path(setup, 0, "", path);
 		(void)scratch_remove(&(struct scratch){.path = path});
-		setup->n_baseline_runs = 0;
-		rc = run_next(setup, run, err);
-		if (rc != 0)
-			return rc;
+		*trial = planned;
 	}
 }
 
 static int run_to_success(
     struct setup *setup, struct drill_trial *run, struct bytes *explanation, struct error *err)
 {
-	int rc = run_next(setup, run, err);
+	int rc;
 
-	if (rc == 0 && setup->n_baseline_runs == 1)
-		rc = retry_after_obstacles(setup, run, err);
+	*run = (struct drill_trial){.guess = -1};
+	rc = setup->n_baseline_runs == 0 ? baseline_run_first(setup, run, err)
+					 : run_next(setup, run, err);
 	if (rc != 0 || run->runs[0].status == 0)
 		return rc;
 	bytes_append_text(explanation, run->runs[0].output);

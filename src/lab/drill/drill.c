@@ -34,7 +34,8 @@ const char *drill_reason_name(enum drill_reason reason)
 
 bool drill_is_repetition(const struct drill_trial *trial)
 {
-	return trial->change && (trial->guess >= 0 || trial->variant != VARIANT_NONE);
+	return (trial->change || trial->scenario.kind != SCENARIO_NONE) &&
+	       (trial->guess >= 0 || trial->variant != VARIANT_NONE);
 }
 
 const struct drill_difference *drill_find_damage(const struct drill_trial *trial)
@@ -66,6 +67,8 @@ enum drill_verdict drill_severity(const struct drill_trial *trial)
 	    drill_has_timeout(trial) || trial->lapse.reason == REASON_NO_RECOVERY;
 	const bool is_severe = drill_has_damage(trial) || (stays_down && !trial->lapse.lacks_login);
 
+	if (trial->scenario.facts.is_unreliable)
+		return DRILL_SILENT;
 	return trial->verdict == DRILL_STUCK && is_severe ? DRILL_SILENT : trial->verdict;
 }
 

@@ -10,6 +10,8 @@
 
 #include "lab/drill/private.h"
 
+#include <sys/types.h>
+
 #define TRIAL_FILES "files"
 /* The file that receives the output of the tested command's current run. */
 #define TRIAL_OUTPUT "output"
@@ -80,6 +82,21 @@ const char *template_file(const struct setup *setup, const char *path, char buff
 const char *isolation_working_directory(const struct setup *setup);
 /* Returns true if the drill has placed the command's TMPDIR at or above the user's path 'path'. */
 bool isolation_is_temporary(const struct setup *setup, const char *path);
+
+/* A service's supervisor uses these functions for its own child processes. */
+
+/* In a new child, resets the signals, starts a session, and replaces the standard streams. */
+MUST_CHECK bool process_detach(int input, int output);
+/* Returns true if the child has exited. It isn't reaped, so its process group can be killed. */
+bool process_has_ended(pid_t child);
+/* Converts a status from waitpid(2) to the exit status that a shell would report. */
+int process_shell_status(int status);
+/* Stores the last whole lines of the file 'output' in 'run->output'. See struct drill_run. */
+MUST_CHECK int process_read_tail(
+    struct pool *pool, int output, bool is_long, struct drill_run *run, struct error *err);
+void descendants_signal(int number);
+/* Kills all descendants of this process, which must be a subreaper, and waits for them. */
+void descendants_kill(void);
 
 /* Describes the errors that the sandbox caused in one run of the tested command. */
 struct obstacles {

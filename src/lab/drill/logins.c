@@ -25,6 +25,13 @@ static struct drill_trial *find_trial(const struct drill *drill, const char *nam
 	return NULL;
 }
 
+/* A script's other trials get this repetition from drill_choose_repetitions(). */
+static bool depends_on_login(const struct drill_trial *trial)
+{
+	return trial->lapse.lacks_login || (trial->scenario.kind != SCENARIO_NONE &&
+					       trial->guess < 0 && trial->guesses.has[LOGIN_GUESS]);
+}
+
 void logins_add_trials(struct drill *drill)
 {
 	const size_t count = drill->n_trials;
@@ -33,10 +40,12 @@ void logins_add_trials(struct drill *drill)
 		/* Copy the element, because adding trials can reallocate the array. */
 		const struct drill_trial trial = drill->trials[i];
 
-		if (trial.lapse.lacks_login && !find_trial(drill, repetition_name(drill, &trial)))
+		if (depends_on_login(&trial) && !find_trial(drill, repetition_name(drill, &trial)))
 			*POOL_ADD(&drill->pool, drill->trials, drill->n_trials) =
 			    (struct drill_trial){repetition_name(drill, &trial), trial.change,
-				trial.fault, LOGIN_GUESS};
+				trial.fault, LOGIN_GUESS,
+				.original_severity = drill_severity(&trial),
+				.scenario.kind = trial.scenario.kind};
 	}
 }
 

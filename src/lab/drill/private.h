@@ -105,6 +105,12 @@ MUST_CHECK int drill_run_workers(struct setup *setup, struct drill_trial *trials
 
 /* baseline.c */
 
+/*
+ * Runs 'trial' as the drill's first run, whose directory has the number 0. If the isolation causes
+ * errors, this function adjusts it and repeats the run, until there is nothing left to adjust.
+ */
+MUST_CHECK int baseline_run_first(
+    struct setup *setup, struct drill_trial *trial, struct error *err);
 /* Runs the command twice, and records the results as the baseline. */
 MUST_CHECK int baseline_run(
     struct setup *setup, struct drill *drill, struct bytes *explanation, struct error *err);
@@ -167,6 +173,18 @@ void trial_run_in_worker(const struct setup *setup, size_t number, struct drill_
  * error. */
 MUST_CHECK int trial_load(
     const struct setup *setup, size_t number, struct drill_trial *trial, struct error *err);
+
+/* result.c */
+
+/* Saves the trial's result in a file, or the error instead if 'failure' isn't NULL. */
+void trial_save(const char *path, const struct error *failure, const struct drill_trial *trial);
+/*
+ * Reads and deletes such a file. Sets '*failure' to the error's text, or to "" if the file has a
+ * result. Returns false if the file is missing or incomplete.
+ */
+MUST_CHECK bool trial_restore(
+    struct pool *pool, const char *path, struct drill_trial *trial, const char **failure);
+const char *trial_read_text(struct pool *pool, struct bytes_reader *reader);
 
 /* changes.c */
 

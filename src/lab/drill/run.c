@@ -7,6 +7,8 @@
  * 4. Under different conditions, repeat some of the trials that passed.
  * 5. If an application stayed down after it lost its login, try the other behavior (logins.c).
  *
+ * A service has no baseline, and its trials are scenarios (service.h).
+ *
  * Each trial runs in a forked worker process, in its own numbered directory. Workers return their
  * results through files, so the parent never sees changes that a worker makes to 'setup'.
  */
@@ -15,6 +17,7 @@
 #include "base/files.h"
 #include "base/ports.h"
 #include "lab/drill/isolation.h"
+#include "lab/drill/service.h"
 #include "lab/run.h"
 #include "localhsm/estate.h"
 
@@ -72,8 +75,12 @@ static void show_progress(
 	    count > 0 && !request->only && drill_is_repetition(&trials[count - 1]);
 	size_t n_ended = 0, total = 0;
 
-	if (count > 0 && !trials[0].change && trials[0].guess < 0) {
+	if (count > 0 && !trials[0].change && trials[0].guess < 0 && !request->service.request) {
 		ports_progress(request->ports, "Running the command without faults", 0, 0);
+		return;
+	}
+	if (count == 1 && request->service.request) {
+		ports_progress(request->ports, "Starting the service and sending requests", 0, 0);
 		return;
 	}
 	for (size_t i = 0; i < count; i++) {
@@ -230,6 +237,8 @@ static int try_other_login_behavior(struct setup *setup, struct drill *drill, st
 {
 	const size_t from = drill->n_trials;
 
+	if (drill->has_stopped)
+		return 0;
 	logins_add_trials(drill);
 	return run_round(setup, drill, from, err);
 }
@@ -248,6 +257,42 @@ static void drop_unused_trials(const struct drill_request *request, struct drill
 	drill->n_trials = kept;
 }
 
+static int drill_script(
+    struct setup *setup, struct drill *drill, struct bytes *explanation, struct error *err)
+{
+	int rc = prepare(setup, err);
+
+	if (rc == 0)
+		rc = baseline_run(setup, drill, explanation, err);
+	if (rc == 0)
+		rc = drill_choose_trials(setup, drill, err);
+	if (rc == 0)
+		rc = run_round(setup, drill, 0, err);
+	if (rc == 0 && !setup->request->only && !drill->has_stopped)
+		rc = repeat_trials(setup, drill, err);
+	return rc == 0 ? try_other_login_behavior(setup, drill, err) : rc;
+}
+
+/* The first scenario runs alone, because the others are pointless if the service is untestable. */
+static int drill_service(
+    struct setup *setup, struct drill *drill, struct bytes *explanation, struct error *err)
+{
+	int rc = service_prepare(setup, drill, err);
+
+	if (rc == 0)
+		rc = isolation_begin(setup, err);
+	if (rc == 0)
+		rc = baseline_run_first(setup, drill->trials, err);
+	if (rc == 0)
+		rc = service_check_tested(setup, drill, explanation, err);
+	drill->has_stopped = setup->request->fails_fast && has_failed(setup->request, drill);
+	if (rc == 0 && !drill->has_stopped)
+		rc = run_round(setup, drill, 1, err);
+	if (rc == 0)
+		rc = try_other_login_behavior(setup, drill, err);
+	return rc == 0 ? service_check_tested(setup, drill, explanation, err) : rc;
+}
+
 int drill_run(const struct drill_request *request, struct drill *drill, struct bytes *explanation,
     struct error *err)
 {
@@ -260,17 +305,8 @@ int drill_run(const struct drill_request *request, struct drill *drill, struct b
 	 * is ignored.
 	 */
 	(void)sigaction(SIGCHLD, &(struct sigaction){.sa_handler = SIG_DFL}, NULL);
-	rc = prepare(&setup, err);
-	if (rc == 0)
-		rc = baseline_run(&setup, drill, explanation, err);
-	if (rc == 0)
-		rc = drill_choose_trials(&setup, drill, err);
-	if (rc == 0)
-		rc = run_round(&setup, drill, 0, err);
-	if (rc == 0 && !request->only && !drill->has_stopped)
-		rc = repeat_trials(&setup, drill, err);
-	if (rc == 0 && !drill->has_stopped)
-		rc = try_other_login_behavior(&setup, drill, err);
+	rc = request->service.request ? drill_service(&setup, drill, explanation, err)
+				      : drill_script(&setup, drill, explanation, err);
 	logins_compare(drill);
 	if (file_exists_in(request->workspace, AWS_SUBSTITUTE_MARKER))
 		request->warn(request->warn_context, AWS_SUBSTITUTE_NOTICE);

@@ -10,6 +10,7 @@
 #include "base/time.h"
 #include "lab/drill/checks.h"
 #include "lab/drill/isolation.h"
+#include "lab/drill/service.h"
 #include "lab/run.h"
 #include "localhsm/estate.h"
 
@@ -24,7 +25,6 @@
  * replace HSMs, synchronize keys, or migrate a small cluster.
  */
 #define CATCH_UP_MINUTES (6 * 60)
-#define RESULT_MAX ((size_t)256 << 20)
 
 const char *trial_path(
     const struct setup *setup, size_t number, const char *name, char path[PATH_MAX])
@@ -289,65 +289,6 @@ static int execute_trial(
 	return rc == 0 && trial->name ? evaluate(&execution, err) : rc;
 }
 
-/* Serializes a trial's result for the parent process, which parses it with read_result(). */
-
-static void write_lapse(const struct drill_lapse *lapse, struct bytes *out)
-{
-	bytes_append_u32(out, lapse->reason);
-	bytes_append_text_blob(out, lapse->program ? lapse->program : "");
-	bytes_append_text_blob(out, lapse->errors ? lapse->errors : "");
-	bytes_append_u32(out, lapse->is_recovery_untested);
-	bytes_append_u32(out, lapse->n_failed);
-	bytes_append_u32(out, lapse->lacks_login);
-	bytes_append_text_blob(out, lapse->skipped ? lapse->skipped : "");
-	bytes_append_u32(out, lapse->n_completed);
-	bytes_append_u32(out, lapse->n_expected);
-}
-
-static void write_steps(const struct drill_trial *trial, struct bytes *out)
-{
-	bytes_append_u32(out, trial->lacks_copy);
-	bytes_append_u32(out, (uint32_t)trial->n_steps);
-	for (size_t i = 0; i < trial->n_steps; i++) {
-		bytes_append_text_blob(out, trial->steps[i].command);
-		bytes_append_u32(out, trial->steps[i].run);
-		bytes_append_u32(out, trial->steps[i].has_fault);
-		bytes_append_u32(out, trial->steps[i].is_rejected);
-		bytes_append_u32(out, trial->steps[i].blame);
-		bytes_append_u32(out, trial->steps[i].n_omitted);
-	}
-}
-
-static void write_result(const struct drill_trial *trial, struct bytes *out)
-{
-	bytes_append_u32(out, trial->verdict);
-	bytes_append_u32(out, trial->was_injected);
-	bytes_append_u32(out, trial->continued_after_fault);
-	bytes_append_u32(out, trial->had_pending_work);
-	write_lapse(&trial->lapse, out);
-	bytes_append_u32(out, trial->library);
-	write_steps(trial, out);
-	bytes_append_blob(out, &trial->guesses, sizeof(trial->guesses));
-	bytes_append_text_blob(out, trial->command ? trial->command : "");
-	bytes_append_u32(out, (uint32_t)trial->n_runs);
-	for (size_t i = 0; i < trial->n_runs; i++) {
-		bytes_append_u32(out, (uint32_t)trial->runs[i].status);
-		bytes_append_u32(out, trial->runs[i].timed_out);
-		bytes_append_u32(out, trial->runs[i].advanced_clock);
-		bytes_append_text_blob(out, trial->runs[i].output);
-	}
-	bytes_append_u32(out, (uint32_t)trial->differences.count);
-	for (size_t i = 0; i < trial->differences.count; i++) {
-		bytes_append_u32(out, trial->differences.items[i].kind);
-		bytes_append_text_blob(out, trial->differences.items[i].subject);
-		bytes_append_text_blob(out, trial->differences.items[i].detail);
-		bytes_append_u32(out, trial->differences.items[i].resource);
-		bytes_append_u32(out, trial->differences.items[i].damage);
-		bytes_append_u32(out, trial->differences.items[i].holders);
-		bytes_append_u32(out, trial->differences.items[i].hsms);
-	}
-}
-
 static const char *result_path(const struct setup *setup, size_t number, char path[PATH_MAX])
 {
 	(void)snprintf(path, PATH_MAX, "%s/result-%zu", setup->request->workspace, number);
@@ -366,129 +307,35 @@ static void keep_substitute_marker(const struct setup *setup, size_t number)
 void trial_run_in_worker(const struct setup *setup, size_t number, struct drill_trial *trial)
 {
 	struct error err = ERROR_INIT;
-	struct bytes out = BYTES_INIT;
 	char path[PATH_MAX];
-	const int rc = execute_trial(setup, number, trial, &err);
+	const int rc = trial->scenario.kind != SCENARIO_NONE
+			   ? service_execute(setup, number, trial, &err)
+			   : execute_trial(setup, number, trial, &err);
 
 	keep_substitute_marker(setup, number);
-	/*
-	 * Delete the trial's directory. Keep the directory of a baseline run, for which
-	 * 'trial->name' is NULL, because the parent process reads it later.
-	 */
+	/* Keep the directory of a baseline run, because the parent process reads it later. */
 	(void)trial_path(setup, number, "", path);
-	if (trial->name)
+	if (number >= BASELINE_RUNS_MAX)
 		(void)scratch_remove(&(struct scratch){.path = path});
-	bytes_append_text_blob(&out, rc == 0 ? "" : err.text);
-	if (rc == 0)
-		write_result(trial, &out);
-	if (!bytes_failed(&out) &&
-	    file_write(result_path(setup, number, path), out.data, out.len, 0600, NULL, &err) != 0)
-		error_clear(&err);
-	bytes_done(&out);
-}
-
-static const char *read_text(struct pool *pool, struct bytes_reader *reader)
-{
-	size_t len = 0;
-	const unsigned char *text = bytes_read_blob(reader, &len);
-
-	return pool_copy(pool, text, len);
-}
-
-static void read_lapse(struct pool *pool, struct bytes_reader *reader, struct drill_lapse *lapse)
-{
-	lapse->reason = (enum drill_reason)(bytes_read_u32(reader) % REASONS);
-	lapse->program = read_text(pool, reader);
-	lapse->errors = read_text(pool, reader);
-	lapse->is_recovery_untested = bytes_read_u32(reader) != 0;
-	lapse->n_failed = bytes_read_u32(reader);
-	lapse->lacks_login = bytes_read_u32(reader) != 0;
-	lapse->skipped = read_text(pool, reader);
-	lapse->n_completed = bytes_read_u32(reader);
-	lapse->n_expected = bytes_read_u32(reader);
-}
-
-static void read_steps(struct pool *pool, struct bytes_reader *reader, struct drill_trial *trial)
-{
-	trial->lacks_copy = bytes_read_u32(reader) != 0;
-	for (size_t left = bytes_read_u32(reader); left > 0 && !reader->failed; left--) {
-		struct drill_step *step = POOL_ADD(pool, trial->steps, trial->n_steps);
-
-		step->command = read_text(pool, reader);
-		step->run = bytes_read_u32(reader);
-		step->has_fault = bytes_read_u32(reader) != 0;
-		step->is_rejected = bytes_read_u32(reader) != 0;
-		step->blame = (enum drill_blame)(bytes_read_u32(reader) % BLAMES);
-		step->n_omitted = bytes_read_u32(reader);
-	}
-}
-
-static bool read_result(struct pool *pool, struct bytes_reader *reader, struct drill_trial *trial)
-{
-	struct drill_differences *differences = &trial->differences;
-	size_t count;
-
-	trial->verdict = (enum drill_verdict)(bytes_read_u32(reader) % DRILL_VERDICTS);
-	trial->was_injected = bytes_read_u32(reader) != 0;
-	trial->continued_after_fault = bytes_read_u32(reader) != 0;
-	trial->had_pending_work = bytes_read_u32(reader) != 0;
-	read_lapse(pool, reader, &trial->lapse);
-	trial->library = (enum trial_library)(bytes_read_u32(reader) % TRIAL_LIBRARIES);
-	read_steps(pool, reader, trial);
-	bytes_read_exactly(reader, &trial->guesses, sizeof(trial->guesses));
-	trial->command = read_text(pool, reader);
-	if (!trial->change)
-		trial->command = NULL;
-	trial->n_runs = bytes_read_u32(reader) % (DRILL_RUNS_MAX + 1);
-	for (size_t i = 0; i < trial->n_runs; i++) {
-		trial->runs[i].status = (int)bytes_read_u32(reader);
-		trial->runs[i].timed_out = bytes_read_u32(reader) != 0;
-		trial->runs[i].advanced_clock = bytes_read_u32(reader) != 0;
-		trial->runs[i].output = read_text(pool, reader);
-	}
-	count = bytes_read_u32(reader);
-	for (size_t i = 0; i < count && !reader->failed; i++) {
-		struct drill_difference *item =
-		    POOL_ADD(pool, differences->items, differences->count);
-
-		item->kind = (enum drill_difference_kind)(bytes_read_u32(reader) % DIFF_KINDS);
-		item->subject = read_text(pool, reader);
-		item->detail = read_text(pool, reader);
-		item->resource = (enum drill_resource)bytes_read_u32(reader);
-		item->damage = (enum drill_damage)bytes_read_u32(reader);
-		item->holders = bytes_read_u32(reader);
-		item->hsms = bytes_read_u32(reader);
-	}
-	return !pool->failed && bytes_reader_at_end(reader);
+	trial_save(result_path(setup, number, path), rc != 0 ? &err : NULL, trial);
 }
 
 int trial_load(
     const struct setup *setup, size_t number, struct drill_trial *trial, struct error *err)
 {
 	const char *name = trial->name ? trial->name : "baseline";
-	struct bytes text = BYTES_INIT;
-	struct bytes_reader reader;
-	const char *failure;
+	const char *failure = NULL;
 	char path[PATH_MAX];
-	int rc = file_read(result_path(setup, number, path), RESULT_MAX, &text, err);
 
-	/*
-	 * Delete the result file, so that it can't be mistaken for the result of a later trial with
-	 * the same number.
-	 */
-	(void)remove(path);
-	bytes_reader_init(&reader, text.data, text.len);
-	failure = read_text(setup->pool, &reader);
-	if (rc == 0 && failure[0] != '\0' && !trial->name)
-		rc = error_raisef(err, ERR_RUN, "%s", failure);
-	else if (rc == 0 && failure[0] != '\0')
-		rc = error_raisef(
-		    err, ERR_RUN, "The drill could not complete the trial '%s': %s", name, failure);
-	else if (rc != 0 || !read_result(setup->pool, &reader, trial))
-		rc = error_raisef(err, ERR_RUN,
+	if (!trial_restore(setup->pool, result_path(setup, number, path), trial, &failure))
+		return error_raisef(err, ERR_RUN,
 		    "The process that ran the trial '%s' ended without reporting a result. Check "
 		    "that there is enough free memory, and enough disk space in %s",
 		    name, setup->request->workspace);
-	bytes_done(&text);
-	return rc;
+	if (failure[0] == '\0')
+		return 0;
+	if (!trial->name)
+		return error_raisef(err, ERR_RUN, "%s", failure);
+	return error_raisef(
+	    err, ERR_RUN, "The drill could not complete the trial '%s': %s", name, failure);
 }

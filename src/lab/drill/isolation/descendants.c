@@ -49,6 +49,29 @@ static bool next_process(DIR *processes, struct process *process)
 	return false;
 }
 
+static bool is_descendant(const struct process *process)
+{
+	struct process_status status = process->status;
+
+	while (status.parent != getpid()) {
+		if (status.parent <= 1 || !process_read_status(status.parent, &status))
+			return false;
+	}
+	return true;
+}
+
+void descendants_signal(int number)
+{
+	DIR *processes = opendir("/proc");
+
+	for (struct process process; next_process(processes, &process);) {
+		if (is_descendant(&process))
+			(void)kill(process.pid, number);
+	}
+	if (processes)
+		(void)closedir(processes);
+}
+
 /*
  * This process is a subreaper, so it inherits the children of each process that it kills. The loop
  * repeats until no descendants remain.

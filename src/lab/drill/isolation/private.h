@@ -393,8 +393,6 @@ struct pauses {
 	int64_t seen, longest;
 };
 
-/* Kills all descendants of this process, and waits for them to exit. */
-void descendants_kill(void);
 /* Samples the tested command's threads, and updates the longest uninterrupted sleep seen so far. */
 void descendants_track_pauses(pid_t session, int64_t now, struct pauses *pauses);
 

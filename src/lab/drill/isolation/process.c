@@ -56,20 +56,31 @@ static bool set_environment(const struct setup *setup, size_t number, const char
 	return is_set && setenv(TRIAL_TARGET, text, 1) == 0;
 }
 
+bool process_detach(int input, int output)
+{
+	sigset_t none;
+
+	for (int i = 1; i < NSIG; i++)
+		(void)sigaction(i, &(struct sigaction){.sa_handler = SIG_DFL}, NULL);
+	(void)sigemptyset(&none);
+	(void)sigprocmask(SIG_SETMASK, &none, NULL);
+	return setsid() >= 0 && dup2(input, STDIN_FILENO) >= 0 &&
+	       dup2(output, STDOUT_FILENO) >= 0 && dup2(output, STDERR_FILENO) >= 0;
+}
+
+int process_shell_status(int status)
+{
+	return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
+}
+
 static _Noreturn void execute(const struct setup *setup, size_t number, const char *target,
     const char *guess, int input, int output)
 {
 	const size_t argc = setup->request->argc;
 	const char **argv = calloc(argc + 6, sizeof(*argv));
-	sigset_t none;
 	size_t n = 0;
 
-	(void)sigemptyset(&none);
-	(void)sigprocmask(SIG_SETMASK, &none, NULL);
-	for (int i = 1; i < NSIG; i++)
-		(void)sigaction(i, &(struct sigaction){.sa_handler = SIG_DFL}, NULL);
-	if (!argv || setsid() < 0 || dup2(input, STDIN_FILENO) < 0 ||
-	    dup2(output, STDOUT_FILENO) < 0 || dup2(output, STDERR_FILENO) < 0)
+	if (!argv || !process_detach(input, output))
 		_exit(STATUS_NOT_STARTED);
 	argv[n++] = setup->request->program;
 	argv[n++] = "run";
@@ -86,11 +97,7 @@ static _Noreturn void execute(const struct setup *setup, size_t number, const ch
 	_exit(STATUS_NOT_STARTED);
 }
 
-/*
- * Returns true if the child has exited. The child isn't reaped yet, so that its process group ID
- * can't be reused before we kill the group.
- */
-static bool has_ended(pid_t child)
+bool process_has_ended(pid_t child)
 {
 	siginfo_t info = {.si_pid = 0};
 
@@ -129,7 +136,7 @@ static int watch(const struct setup *setup, size_t number, pid_t child, struct f
 	off_t changes = 0;
 	int rc = 0;
 
-	while (rc == 0 && !run->timed_out && !has_ended(child)) {
+	while (rc == 0 && !run->timed_out && !process_has_ended(child)) {
 		const int64_t now = drill_monotonic_ms();
 		const off_t size = size_of(setup, number, TRIAL_MADE);
 		const int64_t paused =
@@ -159,13 +166,10 @@ static int watch(const struct setup *setup, size_t number, pid_t child, struct f
 	return rc;
 }
 
-/*
- * Reads up to the last 'most' bytes of output. If the output is truncated, the partial first line
- * is dropped.
- */
-static int read_tail(
-    struct pool *pool, int output, off_t most, struct drill_run *run, struct error *err)
+int process_read_tail(
+    struct pool *pool, int output, bool is_long, struct drill_run *run, struct error *err)
 {
+	const off_t most = is_long ? TAIL_LONG : TAIL_SHORT;
 	const off_t size = lseek(output, 0, SEEK_END), from = size > most ? size - most : 0;
 	char *text = calloc((size_t)most + 1, 1);
 	const ssize_t len = text ? pread(output, text, (size_t)most, from) : 0;
@@ -205,12 +209,11 @@ static int run_child(const struct setup *setup, size_t number, const char *targe
 		descendants_kill();
 	}
 	feed_close(&feed);
-	run->status = WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
+	run->status = process_shell_status(status);
 	if (run->timed_out)
 		run->status = STATUS_TIMED_OUT;
 	if (rc == 0)
-		rc = read_tail(
-		    setup->pool, output, setup->request->only ? TAIL_LONG : TAIL_SHORT, run, err);
+		rc = process_read_tail(setup->pool, output, setup->request->only != NULL, run, err);
 	if (output >= 0)
 		(void)close(output);
 	return rc;

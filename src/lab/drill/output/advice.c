@@ -154,6 +154,25 @@ static const struct row {
 	{"no-recovery", "The application doesn't recover from a temporary failure",
 	    "After an error, find your token keys again, and create your session keys again, "
 	    "because an outage destroys them."}},
+    {PROBLEM_LOAD, RESOURCE_OTHER,
+	{"load", "Requests fail without any fault",
+	    "Look for the cause in the errors and the service's log. If requests begin to fail "
+	    "only "
+	    "after a while, check that the service closes its sessions and destroys its session "
+	    "keys.",
+	    ""}},
+    {PROBLEM_INTERRUPTED, RESOURCE_OTHER,
+	{"no-retry", "Requests fail or the service exits before it works again",
+	    "Reconnect after an error, and retry the failed operation within the same request."}},
+    {PROBLEM_START_IN_OUTAGE, RESOURCE_OTHER,
+	{"start-in-outage", "The service doesn't recover if it starts during an outage",
+	    "Exit if the HSM is unavailable at startup, so that a supervisor restarts the service. "
+	    "If you can't change the code, check that a key works before you start the service.",
+	    ""}},
+    {PROBLEM_REPLACE, RESOURCE_OTHER,
+	{"replace", "The service doesn't recover after its HSMs are replaced",
+	    "After an error, create your session keys again, because a new HSM doesn't receive "
+	    "them."}},
     {PROBLEM_IGNORED_CALL, RESOURCE_OTHER,
 	{IGNORED_ERROR,
 	    ALLOW_FAILED_REQUESTS

@@ -104,6 +104,21 @@ static enum problem_kind cause_with_right_state(const struct drill_trial *trial)
 	return is_call ? PROBLEM_NO_CALL_RETRY : PROBLEM_NO_RETRY;
 }
 
+static enum problem_kind cause_in_scenario(const struct drill_trial *trial, bool is_worse)
+{
+	if (trial->scenario.kind == SCENARIO_LOAD)
+		return PROBLEM_LOAD;
+	if (trial->verdict != DRILL_STUCK)
+		return PROBLEM_INTERRUPTED;
+	if (trial->lapse.lacks_login)
+		return PROBLEM_NO_LOGIN;
+	if (trial->guess >= 0 && is_worse)
+		return PROBLEM_LOGIN_SURVIVES;
+	if (trial->scenario.kind == SCENARIO_START_IN_OUTAGE)
+		return PROBLEM_START_IN_OUTAGE;
+	return trial->scenario.kind == SCENARIO_REPLACE ? PROBLEM_REPLACE : PROBLEM_NO_RECOVERY;
+}
+
 static enum problem_kind cause_of(const struct drill_trial *trial)
 {
 	const struct drill_difference *worst =
@@ -115,6 +130,8 @@ static enum problem_kind cause_of(const struct drill_trial *trial)
 	 */
 	const bool is_worse = drill_severity(trial) > trial->original_severity;
 
+	if (trial->scenario.kind != SCENARIO_NONE)
+		return cause_in_scenario(trial, is_worse);
 	if (trial->guess >= 0 && (is_worse || !trial->change))
 		return cause_of_guess(trial);
 	if (!trial->was_injected)
@@ -203,7 +220,8 @@ bool drill_depends_on_guess(const struct drill_view *view, const struct drill_tr
 
 static bool is_finding(const struct drill_view *view, const struct drill_trial *trial)
 {
-	return trial->verdict >= (view->fail_on == DRILL_RECOVERED ? DRILL_RECOVERED : DRILL_STUCK);
+	return drill_severity(trial) >=
+	       (view->fail_on == DRILL_RECOVERED ? DRILL_RECOVERED : DRILL_STUCK);
 }
 
 bool drill_is_in_finding(

@@ -65,6 +65,8 @@ void drill_put_fault(struct page *page, const struct drill_trial *trial)
 
 static const char *title_of(const struct drill_trial *trial)
 {
+	if (trial->scenario.kind != SCENARIO_NONE)
+		return scenario_title(trial);
 	if (trial->verdict != DRILL_SAME)
 		return trial->verdict == DRILL_RECOVERED
 			   ? "The command failed, but a rerun produced the correct result"
@@ -260,10 +262,16 @@ static void put_login_guess(struct page *page)
 static void put_facts(
     struct page *page, const struct drill *drill, const struct drill_trial *trial, size_t max)
 {
-	put_cause(page, trial);
-	put_status(page, drill, trial);
-	put_differences(page, trial, max);
-	put_impact(page, trial);
+	if (trial->scenario.kind != SCENARIO_NONE) {
+		scenario_put_facts(page, trial);
+		if (trial->guess >= 0)
+			put_guess(page, (enum guess_id)trial->guess);
+	} else {
+		put_cause(page, trial);
+		put_status(page, drill, trial);
+		put_differences(page, trial, max);
+		put_impact(page, trial);
+	}
 	if (trial->verdict >= DRILL_STUCK && drill_likely_cause(trial)) {
 		page_say(page, "%s.", drill_likely_cause(trial));
 		page_fact(page, "Likely cause");
@@ -347,10 +355,15 @@ void drill_put_trial(
 {
 	page_put(page, PAGE_HEADING, "%s", title_of(trial));
 	put_facts(page, view->drill, trial, SIZE_MAX);
-	if (trial->verdict >= DRILL_STUCK)
+	if (drill_severity(trial) >= DRILL_STUCK)
 		put_advice(page, trial);
 	for (size_t i = 0; i < trial->n_runs; i++)
 		put_output(page, trial, i, true);
+	if (trial->scenario.kind != SCENARIO_NONE && trial->scenario.request_output[0] != '\0') {
+		page_put(page, PAGE_PARAGRAPH,
+		    "%sThe request printed:", page->form == PAGE_TEXT ? "  " : "");
+		page_put_lines(page, trial->scenario.request_output);
+	}
 }
 
 static void put_other_trials(
@@ -382,9 +395,9 @@ static void put_next_steps(
 	const size_t last = trial->n_runs - 1;
 
 	put_reproduction_command(page, view, trial);
-	if (trial->verdict >= DRILL_STUCK || trial->verdict >= view->fail_on)
+	if (drill_severity(trial) >= DRILL_STUCK || trial->verdict >= view->fail_on)
 		put_advice(page, trial);
-	if (last > 0 && trial->runs[last].status != 0)
+	if (trial->scenario.kind != SCENARIO_NONE || (last > 0 && trial->runs[last].status != 0))
 		put_output(page, trial, last, false);
 }
 
@@ -447,7 +460,7 @@ void drill_say_link(struct page *page, const struct problems *problems, size_t n
 	bytes_append_char(&page->block, ')');
 }
 
-static void put_finding(struct page *page, const struct problems *problems, size_t number)
+void drill_put_finding(struct page *page, const struct problems *problems, size_t number)
 {
 	const struct drill_view *view = problems->view;
 	const struct drill_trial *lead = problems->leads[number - 1];
@@ -475,6 +488,6 @@ void drill_put_findings(struct page *page, const struct problems *problems)
 		else if (i == 0 && n_certain < problems->count)
 			page_put(page, PAGE_HEADING,
 			    "Problems found with localhsm's default simulation of AWS");
-		put_finding(page, problems, i + 1);
+		drill_put_finding(page, problems, i + 1);
 	}
 }

@@ -33,6 +33,63 @@ JSON_ROW(put_difference, DIFFERENCE_COLUMNS, const struct drill_difference *diff
 	    step->blame == BLAME_LIKELY ? "likely" : "yes")
 JSON_ROW(put_step, STEP_COLUMNS, const struct drill_step *step)
 
+static const char *mark_name(enum mark_kind kind)
+{
+	return kind == MARK_SUCCEEDED ? "succeeded" : kind == MARK_FAILED ? "failed" : "timed-out";
+}
+
+#define REQUEST_COLUMNS(X, IF)                                                                     \
+	X(TEXT, "result", mark_name(mark->kind))                                                   \
+	X(NUMBER, "start-ms", mark->start_ms)                                                      \
+	X(NUMBER, "duration-ms", mark->duration_ms)
+JSON_ROW(put_request, REQUEST_COLUMNS, const struct scenario_mark *mark)
+
+static unsigned time_of(const struct drill_scenario *scenario, enum mark_kind kind)
+{
+	size_t i = 0;
+
+	while (i + 1 < scenario->n_marks && scenario->marks[i].kind != kind)
+		i++;
+	return scenario->marks[i].start_ms;
+}
+
+#define CONDITION_COLUMNS(X, IF)                                                                   \
+	X(NUMBER, "start-ms", time_of(scenario, MARK_BEGIN))                                       \
+	X(NUMBER, "end-ms", time_of(scenario, MARK_END))
+JSON_ROW(put_condition, CONDITION_COLUMNS, const struct drill_scenario *scenario)
+
+/* Returns the average in millionths, as json_write_decimal() expects it. */
+static int64_t per_request(const struct scenario_facts *facts, unsigned count)
+{
+	return (int64_t)count * 1000000 / facts->n_measured;
+}
+
+#define CALL_COLUMNS(X, IF)                                                                        \
+	X(DECIMAL, "operations", per_request(facts, facts->calls.operations))                      \
+	X(DECIMAL, "logins", per_request(facts, facts->calls.logins))                              \
+	X(DECIMAL, "searches", per_request(facts, facts->calls.searches))                          \
+	X(DECIMAL, "sessions", per_request(facts, facts->calls.sessions))                          \
+	X(DECIMAL, "session-keys", per_request(facts, facts->calls.session_keys))
+JSON_ROW(put_calls, CALL_COLUMNS, const struct scenario_facts *facts)
+
+#define IS_SCENARIO (trial->scenario.kind != SCENARIO_NONE)
+#define SCENARIO_COLUMNS(X, IF, scenario)                                                          \
+	IF(IS_SCENARIO, TEXT, "scenario", scenario_name((scenario)->kind))                         \
+	IF(IS_SCENARIO, APPENDED, "outcome", scenario_append_result(trial, &text))                 \
+	IF(IS_SCENARIO, LIST, "requests",                                                          \
+	    EACH_IF((scenario)->n_marks, mark_is_request(&(scenario)->marks[i])), put_request,     \
+	    &(scenario)->marks[i])                                                                 \
+	IF(scenario_count(scenario, MARK_BEGIN) > 0, OBJECT, "condition", put_condition, scenario) \
+	IF(IS_SCENARIO, NUMBER, "restarts", scenario_count(scenario, MARK_RESTART))                \
+	IF(IS_SCENARIO, NUMBER, "exits", (scenario)->facts.n_exits)                                \
+	IF(IS_SCENARIO && trial->verdict == DRILL_RECOVERED, NUMBER, "recovery-ms",                \
+	    (scenario)->facts.recovery_ms)                                                         \
+	IF(IS_SCENARIO && trial->verdict == DRILL_STUCK, BOOL, "restart-helped",                   \
+	    (scenario)->facts.restart_helped)                                                      \
+	IF((scenario)->kind == SCENARIO_LOAD, OBJECT, "calls-per-request", put_calls,              \
+	    &(scenario)->facts)                                                                    \
+	X(NONEMPTY, "locked-user", (scenario)->locked_user)
+
 #define TRIAL_COLUMNS(X, IF)                                                                       \
 	X(TEXT, "trial", trial->name)                                                              \
 	X(TEXT, "verdict", drill_verdict_name(trial->verdict))                                     \
@@ -49,6 +106,8 @@ JSON_ROW(put_step, STEP_COLUMNS, const struct drill_step *step)
 	IF(trial->change, TEXT, "fault", trial_fault_name(trial->fault))                           \
 	IF(trial->change, OBJECT, "change", put_change, trial->change)                             \
 	IF(trial->change, BOOL, "fault-met", trial->was_injected)                                  \
+	X(NONEMPTY, "errors", trial->lapse.errors)                                                 \
+	SCENARIO_COLUMNS(X, IF, &trial->scenario)                                                  \
 	X(NONEMPTY, "command", trial->command)                                                     \
 	X(LIST, "runs", EACH(trial->n_runs), put_run, &trial->runs[i])                             \
 	X(LIST, "steps", EACH(trial->n_steps), put_step, &trial->steps[i])                         \
@@ -93,6 +152,7 @@ JSON_ROW(put_limit, LIMIT_COLUMNS, const struct drill *drill, size_t index)
 	X(BOOL, "passed", drill_passes(view))                                                      \
 	X(APPENDED, "summary", drill_append_summary(view, &text))                                  \
 	X(APPENDED, "command", drill_append_command(view->drill, &text))                           \
+	X(NONEMPTY, "request", view->drill->service.request)                                       \
 	X(OBJECT, "counts", put_counts, view->drill)                                               \
 	X(NUMBER, "changes", view->drill->n_changes)                                               \
 	X(NUMBER, "changes-without-trial", view->drill->n_skipped)                                 \
@@ -102,7 +162,8 @@ JSON_ROW(put_limit, LIMIT_COLUMNS, const struct drill *drill, size_t index)
 	X(LIST, "limits", EACH(drill_count_caveats(view->drill)), put_limit, view->drill, i)       \
 	X(TEXTS, "untested-requests", EACH(view->drill->untested.count),                           \
 	    view->drill->untested.items[i])                                                        \
-	X(TEXT, "not-compared", DRILL_NOT_COMPARED)                                                \
+	X(TEXT, "not-compared",                                                                    \
+	    view->drill->service.request ? SCENARIO_LIMITS : DRILL_NOT_COMPARED)                   \
 	X(NUMBER, "limit-seconds", view->drill->limit_seconds)                                     \
 	X(TEXT, "protection", view->drill->has_mounts ? "mount-namespace" : "redirection")         \
 	X(TEXT, "protection-text", drill_protection(view->drill))                                  \

@@ -12,7 +12,8 @@ static void add_trial(
 	const bool is_missed = trial->change && !trial->was_injected;
 
 	bytes_append_text(&junit->name, trial->name);
-	if (trial->verdict != DRILL_SAME || is_missed)
+	if (trial->verdict != DRILL_SAME || is_missed ||
+	    trial == scenario_find_lockout(view->drill))
 		drill_append_finding(problems, trial, &junit->message, &junit->detail);
 	if (drill_severity(trial) >= view->fail_on)
 		junit_add(junit, JUNIT_FAILED);
@@ -24,6 +25,8 @@ static const char *suite_of(const struct drill_trial *trial)
 {
 	if (drill_is_repetition(trial))
 		return "repetitions";
+	if (trial->scenario.kind != SCENARIO_NONE)
+		return "scenarios";
 	return trial->change ? "faults" : "guesses";
 }
 

@@ -54,12 +54,13 @@ static void put_caveats(struct page *page, const struct drill *drill)
 static void put_limits(struct page *page, const struct drill_view *view, size_t n_missed)
 {
 	const struct drill *drill = view->drill;
+	const bool is_script = !drill->service.request;
 
-	if (drill->n_changes == 0 && drill->n_reads == 0)
+	if (is_script && drill->n_changes == 0 && drill->n_reads == 0)
 		page_put(page, PAGE_PARAGRAPH,
 		    "The command didn't send any CloudHSM or KMS requests that the drill can "
 		    "inject faults into. Check that the command doesn't exit early.");
-	else if (drill->n_changes == 0)
+	else if (is_script && drill->n_changes == 0)
 		page_put(page, PAGE_PARAGRAPH,
 		    "The command made no changes, so only its read requests and cryptographic "
 		    "operations were tested.");
@@ -176,6 +177,11 @@ static void put_banner(struct page *page, const struct drill_view *view, bool is
 		page_say(page, "Command: ");
 		page_quote_command(page, bytes_text(&text));
 		page_end_block(page, PAGE_PARAGRAPH);
+		if (drill->service.request) {
+			page_say(page, "Request: ");
+			page_quote_command(page, drill->service.request);
+			page_end_block(page, PAGE_PARAGRAPH);
+		}
 		put_guess_count(page, view);
 		put_limits(page, view, n_missed);
 	}
@@ -198,33 +204,40 @@ static void put_results(struct page *page, const struct drill_view *view)
 	drill_put_grid(page, &problems);
 }
 
+static void put_script(struct page *page, const struct drill_view *view)
+{
+	if (drill_passes(view) && view->drill->n_trials > 0)
+		put_remaining_risk(page, view);
+	if (view->shows_output) {
+		for (size_t i = 0; i < view->drill->n_trials; i++)
+			drill_put_trial(page, view, &view->drill->trials[i]);
+	} else if (view->drill->n_trials > 0) {
+		put_results(page, view);
+	}
+	page_put(page, PAGE_PARAGRAPH, DRILL_PRIVATE " " DRILL_SHARED);
+	page_put(page, PAGE_PARAGRAPH, "%s", drill_protection(view->drill));
+	if (view->drill->has_input)
+		page_put(page, PAGE_PARAGRAPH,
+		    "Every run received the same standard input. To reproduce a trial, pipe the "
+		    "same input to the drill.");
+}
+
 void drill_write_page(const struct drill_view *view, struct page_medium medium, struct bytes *out)
 {
+	const bool is_service = view->drill->service.request != NULL;
 	char date[TIME_TEXT_SIZE];
 	struct page page;
 
 	page_begin(&page, medium, "Drill", out);
-	page.width = page.is_screen ? page.width : SCREEN_COLUMNS;
+	page.width = page.is_screen || is_service ? page.width : SCREEN_COLUMNS;
 	if (!page.is_screen)
 		put_banner(&page, view, false);
 	if (page.form != PAGE_TEXT)
 		page_put(&page, PAGE_NOTE, "%s, localhsm %s",
 		    time_format(view->now, "%F %R UTC", date), view->version);
-	if (drill_passes(view) && view->drill->n_trials > 0)
-		put_remaining_risk(&page, view);
-	if (view->shows_output) {
-		for (size_t i = 0; i < view->drill->n_trials; i++)
-			drill_put_trial(&page, view, &view->drill->trials[i]);
-	} else if (view->drill->n_trials > 0) {
-		put_results(&page, view);
-	}
-	page_put(&page, PAGE_PARAGRAPH, DRILL_PRIVATE " " DRILL_SHARED);
-	page_put(&page, PAGE_PARAGRAPH, "%s", drill_protection(view->drill));
-	if (view->drill->has_input)
-		page_put(&page, PAGE_PARAGRAPH,
-		    "Every run received the same standard input. To reproduce a trial, pipe the "
-		    "same input to the drill.");
-	if (page.form == PAGE_TEXT)
+	(is_service ? drill_put_service : put_script)(&page, view);
+	/* A service's passing report is too short to scroll. */
+	if (page.is_screen || (page.form == PAGE_TEXT && !(is_service && drill_passes(view))))
 		put_banner(&page, view, true);
 	page_end(&page);
 }

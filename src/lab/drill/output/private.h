@@ -53,6 +53,26 @@ const char *drill_protection(const struct drill *drill);
 /* Appends a sentence that lists the types of request that weren't tested. */
 void drill_append_untested(const struct drill *drill, struct bytes *out);
 
+/* scenario.c */
+
+#define SCENARIO_LIMITS                                                                            \
+	"The drill tested only this request, and sent one at a time. It isn't a sandbox."
+
+/* Appends one character for each of the scenario's marks, and shortens long runs. */
+void scenario_append_picture(const struct drill_scenario *scenario, struct bytes *out);
+/* Appends a few words that say how the scenario ended. */
+void scenario_append_result(const struct drill_trial *trial, struct bytes *out);
+void scenario_append_summary(const struct drill_view *view, struct bytes *out);
+const char *scenario_title(const struct drill_trial *trial);
+void scenario_put_facts(struct page *page, const struct drill_trial *trial);
+/* Returns the first trial in which a user was locked out, or NULL. */
+const struct drill_trial *scenario_find_lockout(const struct drill *drill);
+
+/* service-page.c */
+
+/* Writes the part of a service's report that is between the banners. */
+void drill_put_service(struct page *page, const struct drill_view *view);
+
 /* causes.c */
 enum problem_kind {
 	/* The title of each problem up to PROBLEM_NOT_INJECTED is an inference, not an outcome. */
@@ -74,6 +94,11 @@ enum problem_kind {
 	/* A process never recovered, but only when the library logged in again by itself. */
 	PROBLEM_LOGIN_SURVIVES,
 	PROBLEM_NO_RECOVERY,
+	/* These four problems occur only in scenarios. */
+	PROBLEM_LOAD,
+	PROBLEM_INTERRUPTED,
+	PROBLEM_START_IN_OUTAGE,
+	PROBLEM_REPLACE,
 	PROBLEM_TIMEOUT,
 	PROBLEM_PASSWORD,
 	PROBLEM_OUTPUT,
@@ -161,6 +186,7 @@ void drill_put_fault(struct page *page, const struct drill_trial *trial);
  */
 void drill_append_finding(const struct problems *problems, const struct drill_trial *trial,
     struct bytes *cause, struct bytes *facts);
+void drill_put_finding(struct page *page, const struct problems *problems, size_t number);
 void drill_put_findings(struct page *page, const struct problems *problems);
 /* In Markdown or HTML, adds a link to the problem with this number. */
 void drill_say_link(struct page *page, const struct problems *problems, size_t number);

@@ -73,7 +73,8 @@ static bool has_injected_fault(const struct drill_view *view)
 	for (size_t i = 0; i < view->drill->n_trials; i++) {
 		const struct drill_trial *trial = &view->drill->trials[i];
 
-		if (trial->was_injected && (trial->change || view->shows_output))
+		if (trial->was_injected &&
+		    (trial->change || view->shows_output || view->drill->service.request))
 			return true;
 	}
 	return false;
@@ -176,7 +177,8 @@ static const struct drill_trial *find_untested_recovery(const struct drill *dril
 
 bool drill_has_warnings(const struct drill_view *view)
 {
-	return count_lacking_login(view->drill) > 0 || find_untested_recovery(view->drill);
+	return count_lacking_login(view->drill) > 0 || find_untested_recovery(view->drill) ||
+	       scenario_find_lockout(view->drill);
 }
 
 static void append_warnings(const struct drill_view *view, struct bytes *out)
@@ -188,6 +190,8 @@ static void append_warnings(const struct drill_view *view, struct bytes *out)
 		    " The application stays down only if an outage ends its login, which is the "
 		    "guess %s.",
 		    guess_name(GUESS_PKCS11_LOGIN_AFTER_OUTAGE));
+	if (scenario_find_lockout(view->drill))
+		bytes_append_text(out, " A password change leads to a lockout.");
 	if (untested)
 		bytes_append_format(out,
 		    " Recovery wasn't tested, because the command ended before a process worked "
@@ -225,7 +229,9 @@ static void append_success(const struct drill_view *view, struct bytes *out)
 
 void drill_append_summary(const struct drill_view *view, struct bytes *out)
 {
-	if (view->drill->n_trials == 0)
+	if (view->drill->service.request)
+		scenario_append_summary(view, out);
+	else if (view->drill->n_trials == 0)
 		bytes_append_format(out, "Drill %s: there was nothing to test.",
 		    drill_passes(view) ? "finished" : "failed");
 	else if (drill_passes(view))
@@ -251,6 +257,10 @@ void drill_append_repeat(
 
 void drill_append_untested(const struct drill *drill, struct bytes *out)
 {
+	if (drill->service.request) {
+		bytes_append_text(out, SCENARIO_LIMITS);
+		return;
+	}
 	if (drill->untested.count > 0)
 		bytes_append_text(out, "These types of request weren't tested, because the drill "
 				       "can't inject faults into them: ");

@@ -1,0 +1,220 @@
+/* Describes what a caller saw in one scenario, in the words that all output formats share. */
+#include "lab/drill/output/private.h"
+
+#include "base/guess.h"
+
+#include <string.h>
+
+/* Longer runs of one character, and longer lines of requests, are shortened with a tilde. */
+#define RUN_MAX 12
+#define PICTURE_MAX 38
+
+static const char *const conditions[SCENARIO_KINDS] = {
+    [SCENARIO_LOAD] = "The drill sent requests without any fault.",
+    [SCENARIO_THROTTLE] = "The HSMs throttled the service during three requests.",
+    [SCENARIO_OUTAGE] = "No HSM answered during eight requests.",
+    [SCENARIO_IDLE_OUTAGE] = "An outage of every HSM began and ended between two requests.",
+    [SCENARIO_START_IN_OUTAGE] = "The service started while no HSM answered.",
+    [SCENARIO_REPLACE] = "Each HSM in turn was deleted and replaced.",
+    [SCENARIO_PASSWORD] = "The password changed, and the service kept the old one. Unless the "
+			  "user was already locked out, an outage and a restart followed.",
+};
+
+void scenario_append_picture(const struct drill_scenario *scenario, struct bytes *out)
+{
+	struct bytes marks = BYTES_INIT;
+	const char *text;
+	size_t run = 0;
+
+	for (size_t i = 0; i < scenario->n_marks; i++) {
+		const enum mark_kind kind = scenario->marks[i].kind;
+
+		run = i > 0 && kind == scenario->marks[i - 1].kind ? run + 1 : 1;
+		if (run <= RUN_MAX + 1)
+			bytes_append_char(&marks, (char)(run <= RUN_MAX ? kind : '~'));
+	}
+	text = bytes_text(&marks);
+	if (marks.len > PICTURE_MAX && !bytes_failed(&marks))
+		bytes_append_format(
+		    out, "%.*s~%s", PICTURE_MAX - RUN_MAX - 1, text, text + marks.len - RUN_MAX);
+	else
+		bytes_append_text(out, text);
+	out->failed = out->failed || bytes_failed(&marks);
+	bytes_done(&marks);
+}
+
+static size_t count_failed(const struct drill_scenario *scenario)
+{
+	return scenario_count(scenario, MARK_FAILED) + scenario_count(scenario, MARK_TIMED_OUT);
+}
+
+static size_t count_requests(const struct drill_scenario *scenario)
+{
+	return count_failed(scenario) + scenario_count(scenario, MARK_SUCCEEDED);
+}
+
+static void append_calls(const struct scenario_facts *facts, struct bytes *out)
+{
+	const struct {
+		unsigned count;
+		const char *one, *many;
+	} calls[] = {{facts->calls.operations, "operation", "operations"},
+	    {facts->calls.logins, "login", "logins"}, {facts->calls.searches, "search", "searches"},
+	    {facts->calls.sessions, "session", "sessions"},
+	    {facts->calls.session_keys, "session key", "session keys"}};
+
+	for (size_t i = 0; i < ARRAY_LENGTH(calls); i++) {
+		const double rate = (double)calls[i].count / facts->n_measured;
+
+		if (calls[i].count > 0)
+			bytes_append_format(out, "%s%.*g %s", i > 0 ? ", " : "", rate < 1 ? 1 : 4,
+			    rate < 1 ? rate : (double)(unsigned long)(rate * 10 + 0.5) / 10,
+			    calls[i].count == facts->n_measured ? calls[i].one : calls[i].many);
+	}
+	bytes_append_text(out, " per request");
+}
+
+static void append_recovery(const struct drill_trial *trial, struct bytes *out)
+{
+	const struct scenario_facts *facts = &trial->scenario.facts;
+	const size_t n_failed = count_failed(&trial->scenario);
+
+	if (facts->n_exits > 0)
+		bytes_append_format(
+		    out, "Back after a restart, in %.1f s", facts->recovery_ms / 1000.0);
+	else if (n_failed == 0)
+		bytes_append_text(out, "No request failed");
+	else if (facts->recovery_ms > 0)
+		bytes_append_format(out, "Back after %.1f s", facts->recovery_ms / 1000.0);
+	else
+		bytes_append_text(out, "Back at once");
+}
+
+void scenario_append_result(const struct drill_trial *trial, struct bytes *out)
+{
+	const struct drill_scenario *scenario = &trial->scenario;
+
+	if (trial->verdict == DRILL_STUCK)
+		bytes_append_text(out, trial->lapse.lacks_login ? "Stayed down" : "STAYED DOWN");
+	else if (scenario->kind == SCENARIO_PASSWORD && scenario->locked_user[0] != '\0')
+		bytes_append_format(out, "%s was locked out", scenario->locked_user);
+	else if (scenario->kind == SCENARIO_PASSWORD)
+		bytes_append_text(out, "No user was locked out");
+	else if (scenario->kind == SCENARIO_LOAD && count_failed(scenario) > 0)
+		bytes_append_format(out, "%zu of %zu %s failed", count_failed(scenario),
+		    COUNTED(count_requests(scenario), "request"));
+	else if (scenario->kind == SCENARIO_LOAD)
+		append_calls(&scenario->facts, out);
+	else
+		append_recovery(trial, out);
+}
+
+const char *scenario_title(const struct drill_trial *trial)
+{
+	if (trial->verdict != DRILL_SAME)
+		return drill_headline(trial);
+	return trial->scenario.locked_user[0] != '\0' ? "A password change leads to a lockout"
+						      : "The service passed the scenario";
+}
+
+static void say_outcome(struct page *page, const struct drill_trial *trial)
+{
+	const struct drill_scenario *scenario = &trial->scenario;
+	const struct scenario_facts *facts = &scenario->facts;
+	const size_t seconds = facts->recovery_ms / 1000;
+
+	page_say(page, "%zu of %zu %s failed.", count_failed(scenario),
+	    COUNTED(count_requests(scenario), "request"));
+	if (facts->n_exits > 0)
+		page_say(page, " The service exited %zu %s, most recently with status %d.",
+		    COUNTED((size_t)facts->n_exits, "time"), facts->exit_status);
+	if (trial->verdict != DRILL_STUCK)
+		return;
+	if (facts->is_bypassing)
+		page_say(page,
+		    " Requests still succeeded after %zu %s, but the service no longer completed "
+		    "any HSM operation for them.",
+		    COUNTED(seconds, "second"));
+	else
+		page_say(page,
+		    " The HSMs were available, but the service didn't work again within %zu %s.",
+		    COUNTED(seconds, "second"));
+	page_say(page, facts->restart_helped ? " A restart helped." : " A restart didn't help.");
+}
+
+void scenario_put_facts(struct page *page, const struct drill_trial *trial)
+{
+	struct bytes picture = BYTES_INIT;
+
+	page_quote(page, trial->name);
+	page_say(page, ". %s", conditions[trial->scenario.kind]);
+	if (trial->guesses.has[GUESS_PKCS11_LOGIN_AFTER_OUTAGE])
+		page_say(page, trial->guess >= 0
+				   ? " The PKCS #11 library logged in again by itself."
+				   : " The PKCS #11 library lost its login.");
+	page_fact(page, "Scenario");
+	scenario_append_picture(&trial->scenario, &picture);
+	page_quote(page, bytes_text(&picture));
+	page_fact(page, "Requests");
+	page->out->failed = page->out->failed || bytes_failed(&picture);
+	bytes_done(&picture);
+	say_outcome(page, trial);
+	page_fact(page, "Outcome");
+	if (trial->verdict != DRILL_SAME && trial->lapse.n_failed > 0) {
+		page_say_visible(page, trial->lapse.errors);
+		page_fact(page, "Errors");
+	}
+}
+
+const struct drill_trial *scenario_find_lockout(const struct drill *drill)
+{
+	for (size_t i = 0; i < drill->n_trials; i++) {
+		const struct drill_scenario *scenario = &drill->trials[i].scenario;
+
+		if (scenario->kind == SCENARIO_PASSWORD && scenario->locked_user[0] != '\0')
+			return &drill->trials[i];
+	}
+	return NULL;
+}
+
+/* Counts scenarios and not trials, because a scenario can run with both login behaviors. */
+static size_t count_scenarios(const struct drill *drill, enum drill_verdict least, bool is_down)
+{
+	bool is_counted[SCENARIO_KINDS] = {false};
+	size_t count = 0;
+
+	for (size_t i = 0; i < drill->n_trials; i++) {
+		const struct drill_trial *trial = &drill->trials[i];
+
+		if (is_counted[trial->scenario.kind] || drill_severity(trial) < least ||
+		    (is_down && trial->verdict != DRILL_STUCK))
+			continue;
+		is_counted[trial->scenario.kind] = true;
+		count++;
+	}
+	return count;
+}
+
+void scenario_append_summary(const struct drill_view *view, struct bytes *out)
+{
+	const struct drill *drill = view->drill;
+	const bool has_passed = drill_passes(view);
+	const enum drill_verdict least = has_passed ? DRILL_SILENT : view->fail_on;
+	const size_t n_run = count_scenarios(drill, DRILL_SAME, false);
+	const size_t n_bad = count_scenarios(drill, least, false);
+	const char *result = view->fail_on == DRILL_VERDICTS ? "finished" : "passed";
+
+	if (n_bad > 0)
+		bytes_append_format(out, "Drill %s%s: the service %s in %zu of %zu %s.",
+		    has_passed ? result : "failed", has_passed ? " with problems" : "",
+		    count_scenarios(drill, least, true) == n_bad ? "stayed down"
+								 : "failed requests or exited",
+		    n_bad, COUNTED(n_run, "scenario"));
+	else if (drill_has_warnings(view))
+		bytes_append_format(out, "Drill %s with a warning.", result);
+	else
+		bytes_append_format(out, "Drill %s: the service passed %zu %s.", result,
+		    COUNTED(n_run, "scenario"));
+	if (n_run < SCENARIO_KINDS - 1)
+		bytes_append_text(out, " The other scenarios weren't tested.");
+}

@@ -1,0 +1,78 @@
+/*
+ * Declares the parts of the supervisor, which service.h describes.
+ *
+ * The first error is stored in the supervisor, and ends every loop of requests. A scenario can
+ * therefore be written as a plain sequence of steps.
+ */
+#ifndef LOCALHSM_LAB_DRILL_SERVICE_PRIVATE_H
+#define LOCALHSM_LAB_DRILL_SERVICE_PRIVATE_H
+
+#include "lab/drill/service.h"
+
+#include <sys/types.h>
+
+/* The worker sets this variable to the scenario's name, and the supervisor removes it. */
+#define SCENARIO_VARIABLE "LOCALHSM_SCENARIO"
+#define SCENARIO_RESULT "scenario"
+/* A service always has this long to start, even if --recover-within is shorter. */
+#define START_SECONDS_MIN 30U
+
+/* What the service's processes have recorded in TRIAL_EVENTS so far. */
+struct activity {
+	long offset;
+	struct scenario_calls calls;
+	unsigned n_random; /* The number of requests for random numbers. */
+	unsigned n_opened; /* How often a process has opened one of the libraries. */
+	struct tallies errors;
+	struct drill_names clusters, users; /* Where and as whom the service has logged in. */
+};
+
+struct supervisor {
+	const struct drill_request *request;
+	const char *directory; /* The trial's directory, with a final slash. */
+	struct pool pool;
+	struct error failure;
+	struct drill_trial trial;
+	struct activity activity;
+	int64_t began, started; /* The times of the first and of the latest start. */
+	pid_t keeper;           /* The parent of the service's processes, or 0 if it has exited. */
+	int request_status;     /* The exit status of the latest request. */
+	bool expects_failures;
+	bool needs_only_random; /* True if the service uses the HSMs only for random numbers. */
+};
+
+/* Returns the time limit for a start, in seconds. */
+unsigned service_start_limit(const struct drill_request *request);
+/* Returns SCENARIO_NONE if no scenario has this name. */
+enum scenario_kind scenario_find(const char *name);
+
+/* keeper.c */
+
+void keeper_start(struct supervisor *supervisor);
+/* Returns true if all of the service's processes have ended, and records its exit status. */
+bool keeper_has_exited(struct supervisor *supervisor);
+/* Stops all of the service's processes, first with SIGTERM and then with SIGKILL. */
+void keeper_stop(struct supervisor *supervisor);
+/* Waits for a child to exit, or until the time has passed. SIGCHLD must be blocked. */
+void keeper_await_child(int64_t milliseconds);
+
+/* request.c */
+
+/* Runs the request once, and then updates the activity. The caller may add the mark. */
+struct scenario_mark request_run(struct supervisor *supervisor);
+
+/* conditions.c */
+
+enum fault_switch { THROTTLING_BEGINS, THROTTLING_ENDS, OUTAGE_BEGINS, OUTAGE_ENDS };
+void condition_switch(struct supervisor *supervisor, enum fault_switch change);
+/*
+ * Replaces each HSM of the clusters that the service uses. Calls 'between' after each deletion, and
+ * after each creation.
+ */
+void condition_replace_hsms(struct supervisor *supervisor, void (*between)(struct supervisor *));
+/* Gives each user that the service has logged in as a password that nobody knows. */
+void condition_change_passwords(struct supervisor *supervisor);
+/* Returns true if one of those users is locked out on any HSM, and records the user's name. */
+bool condition_find_lockout(struct supervisor *supervisor);
+
+#endif

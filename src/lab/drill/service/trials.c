@@ -1,0 +1,203 @@
+/* Chooses the scenarios, starts a supervisor for each, and explains why a service is untestable. */
+#include "lab/drill/service/private.h"
+
+#include "base/guess.h"
+#include "base/plural.h"
+#include "lab/drill/isolation.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+unsigned service_start_limit(const struct drill_request *request)
+{
+	const unsigned seconds = request->service.recovery_seconds;
+
+	return seconds > START_SECONDS_MIN ? seconds : START_SECONDS_MIN;
+}
+
+static void add_scenario(struct drill *drill, const char *name, enum scenario_kind kind, int guess)
+{
+	for (size_t i = 0; i < drill->n_trials; i++) {
+		if (strcmp(drill->trials[i].name, name) == 0)
+			return;
+	}
+	*POOL_ADD(&drill->pool, drill->trials, drill->n_trials) = (struct drill_trial){
+	    .name = name, .fault = TRIAL_NO_FAULT, .guess = guess, .scenario.kind = kind};
+}
+
+static int add_named(struct drill *drill, const char *name, struct error *err)
+{
+	const int guess = GUESS_PKCS11_LOGIN_AFTER_OUTAGE;
+	const size_t len = strcspn(name, "+");
+	const enum scenario_kind kind = scenario_find(pool_copy(&drill->pool, name, len));
+
+	if (kind == SCENARIO_NONE ||
+	    (name[len] != '\0' && strcmp(name + len + 1, guess_name((enum guess_id)guess)) != 0))
+		return error_raisef(err, ERR_RUN,
+		    "There is no scenario named '%s'. With --request, --only accepts load, "
+		    "throttle, "
+		    "outage, idle-outage, start-in-outage, replace, and password",
+		    name);
+	add_scenario(drill, name, kind, name[len] != '\0' ? guess : -1);
+	return 0;
+}
+
+static int choose_scenarios(const char *only, struct drill *drill, struct error *err)
+{
+	int rc = 0;
+
+	for (enum scenario_kind kind = SCENARIO_LOAD; !only && kind < SCENARIO_KINDS; kind++)
+		add_scenario(drill, scenario_name(kind), kind, -1);
+	while (rc == 0 && only) {
+		const size_t len = strcspn(only, ",");
+
+		rc = add_named(drill, pool_copy(&drill->pool, only, len), err);
+		only = only[len] == ',' ? only + len + 1 : NULL;
+	}
+	return rc;
+}
+
+static struct drill_names supervisor_command(struct pool *pool, const struct drill_request *request)
+{
+	const struct drill_service *service = &request->service;
+	const char *const options[] = {"localhsm", "drill", "--output=text",
+	    pool_format(pool, "--requests=%u", service->n_requests),
+	    pool_format(pool, "--recover-within=%u", service->recovery_seconds),
+	    pool_format(pool, "--timeout=%u", request->limit_seconds), "--request",
+	    service->request};
+	struct drill_names words = {.count = 0};
+
+	for (size_t i = 0; i < ARRAY_LENGTH(options); i++)
+		*POOL_ADD(pool, words.items, words.count) = options[i];
+	if (request->only)
+		*POOL_ADD(pool, words.items, words.count) =
+		    pool_format(pool, "--only=%s", request->only);
+	*POOL_ADD(pool, words.items, words.count) = "--";
+	for (size_t i = 0; i < request->argc; i++)
+		*POOL_ADD(pool, words.items, words.count) = request->argv[i];
+	return words;
+}
+
+int service_prepare(struct setup *setup, struct drill *drill, struct error *err)
+{
+	struct drill_request *inner = pool_array(setup->pool, 1, sizeof(*inner));
+	const struct drill_names words = supervisor_command(setup->pool, setup->request);
+	const int rc = choose_scenarios(setup->request->only, drill, err);
+
+	if (rc != 0 || !inner)
+		return rc != 0 ? rc : error_raise(err, ERR_MEMORY);
+	*inner = *setup->request;
+	inner->argv = words.items;
+	inner->argc = words.count;
+	/* Without network namespaces, the trials' services would compete for the same port. */
+	if (inner->has_network)
+		inner->jobs = 1;
+	setup->request = inner;
+	setup->limit_ms = UINT_MAX; /* The supervisor has a time limit for each of its steps. */
+	drill->service = inner->service;
+	drill->limit_seconds = inner->limit_seconds;
+	return pool_check(setup->pool, err);
+}
+
+int service_execute(
+    const struct setup *setup, size_t number, struct drill_trial *trial, struct error *err)
+{
+	const char *guess = trial->guess >= 0 ? guess_name((enum guess_id)trial->guess) : NULL;
+	struct drill_run whole = {.status = 0};
+	const char *failure = NULL;
+	char path[PATH_MAX];
+	int rc = drill_copy_for_trial(setup, number, err);
+
+	if (rc == 0 && setenv(SCENARIO_VARIABLE, scenario_name(trial->scenario.kind), 1) != 0)
+		rc = error_raise(err, ERR_MEMORY);
+	if (rc == 0)
+		rc = drill_run_process(setup, number, NULL, guess, &whole, err);
+	if (rc != 0)
+		return rc;
+	if (whole.timed_out)
+		return error_raise(err, ERR_RUN,
+		    "The service printed more than 64 MB. Make its log less detailed");
+	if (!trial_restore(
+		setup->pool, trial_path(setup, number, SCENARIO_RESULT, path), trial, &failure))
+		return error_raisef(err, ERR_RUN,
+		    "The process that supervises the service ended with status %d, and left no "
+		    "result. Check that there is enough free memory, and enough disk space in %s",
+		    whole.status, setup->request->workspace);
+	if (failure[0] != '\0')
+		return error_raisef(err, ERR_RUN, "%s", failure);
+	/* After a failure, the output ends with the libraries' errors, their causes, and fixes. */
+	if (!trial->was_injected)
+		trial->runs[0] = whole;
+	trial->scenario.facts.is_unreliable &= !setup->request->allows[REASON_IGNORED_ERROR];
+	return 0;
+}
+
+static void append_output(struct bytes *explanation, const char *source, const char *output)
+{
+	const size_t len = strlen(output);
+
+	if (len == 0)
+		bytes_append_format(explanation, "The %s printed nothing.\n", source);
+	else
+		bytes_append_format(explanation, "The %s printed:\n%s%s", source, output,
+		    output[len - 1] == '\n' ? "" : "\n");
+}
+
+static void raise_obstacle(
+    const struct setup *setup, const struct drill_trial *trial, struct error *err)
+{
+	const struct scenario_facts *facts = &trial->scenario.facts;
+
+	if (facts->obstacle == OBSTACLE_EXIT)
+		error_raisef(err, ERR_RUN,
+		    "The service exited with status %d before the request had succeeded, so "
+		    "nothing "
+		    "was tested. Make sure that the service starts under 'localhsm run --strict'.",
+		    facts->exit_status);
+	else if (facts->obstacle == OBSTACLE_BAD_REQUEST)
+		error_raise(err, ERR_RUN,
+		    "The request never succeeded, because the shell couldn't find or run its "
+		    "program. Correct the value of --request.");
+	else if (facts->obstacle == OBSTACLE_NO_SUCCESS)
+		error_raisef(err, ERR_RUN,
+		    "The request never succeeded within %u seconds, so nothing was tested. Check "
+		    "the "
+		    "request's address and port. If the service needs more time to start, increase "
+		    "--recover-within.",
+		    service_start_limit(setup->request));
+	else
+		error_raisef(err, ERR_RUN,
+		    "The request never reached an HSM, so nothing was tested. After the first "
+		    "success, the service completed no HSM operation during %zu %s. The request's "
+		    "own HSM calls don't count. Choose a request that makes the service use a key, "
+		    "and that fails when the service returns an error, as 'curl -f' does.",
+		    COUNTED((size_t)facts->n_measured, "request"));
+}
+
+int service_check_tested(const struct setup *setup, const struct drill *drill,
+    struct bytes *explanation, struct error *err)
+{
+	for (size_t i = 0; i < drill->n_trials; i++) {
+		const struct drill_trial *trial = &drill->trials[i];
+		const char *obstacle;
+
+		if (trial->n_runs == 0 || trial->was_injected)
+			continue;
+		append_output(explanation, "service", trial->runs[0].output);
+		append_output(explanation, "request", trial->scenario.request_output);
+		raise_obstacle(setup, trial, err);
+		obstacle = i == 0 ? obstacles_find(setup, 0).explanation : NULL;
+		if (obstacle)
+			error_append(err, " %s", obstacle);
+		if (i > 0)
+			error_append(err,
+			    " This happened in the scenario '%s', although the first scenario "
+			    "worked. "
+			    "The trials might share a file, such as a PID file or a socket in "
+			    "/run. "
+			    "Keep such files in the working directory, or add '--jobs 1'.",
+			    trial->name);
+		return ERR_RUN;
+	}
+	return 0;
+}

@@ -1,0 +1,83 @@
+"""Shared fixtures for the tests of 'localhsm drill --request': a small service with selectable bugs."""
+
+import os
+import sys
+
+import lab
+from drill_case import DrillCase
+from lab import ALICE
+
+# The arguments are the names of the service's bugs. Without any, it reconnects after an error.
+SERVICE = """
+import ctypes, os, socket, sys
+import cryptoki as ck
+bugs = sys.argv[1:]
+module = ck.Module(os.environ["PKCS11_MODULE"])
+session = key = None
+
+def connect():
+    global session, key
+    if session is None:
+        module.ask("C_Initialize", None)
+        session = module.open()
+    if "insists" not in bugs:
+        session.ask("C_Logout")
+    session.login(os.environ["CLOUDHSM_PIN"])
+    if key is None or "one-key" not in bugs:
+        key = session.generate(0x1080, {ck.VALUE_LEN: 32, ck.ENCRYPT: True, ck.TOKEN: "logs-in-once" in bugs})
+
+def attempt(step):
+    try:
+        step()
+        return True
+    except Exception as error:
+        print(error, flush=True)
+        return False
+
+def encrypt():
+    session.call("C_EncryptInit", ctypes.byref(ck.Mechanism(0x1081)), key)
+    session.call("C_Encrypt", ck.buffer(bytes(16)), 16, ck.buffer(bytes(16)), ctypes.byref(ck.ULONG(16)))
+
+is_working = has_started = attempt(connect)
+if "exits" in bugs and not has_started:
+    sys.exit(3)
+if os.path.exists("socket"):
+    os.unlink("socket")
+server = socket.socket(socket.AF_UNIX)
+server.bind("socket")
+server.listen()
+for count in range(1, 10 ** 6):
+    with server.accept()[0] as caller:
+        caller.recv(1000)
+        may_connect = "logs-in-once" not in bugs and (has_started or "no-second-start" not in bugs)
+        is_working = (is_working or may_connect and attempt(connect)) and attempt(encrypt)
+        if "exits" in bugs and not is_working:
+            sys.exit(3)
+        is_good = is_working and not ("flaky" in bugs and count == 3)
+        caller.sendall(b"HTTP/1.0 %d -\\r\\n\\r\\n" % (200 if is_good else 500))
+"""
+REQUEST = "curl -fsS --unix-socket socket http://localhost/"
+LOGIN_GUESS = "PKCS11_LOGIN_AFTER_OUTAGE"
+
+
+class ServiceCase(DrillCase):
+    def command(self, bugs, *options, request=REQUEST):
+        self.estate.write("service.py", SERVICE)
+        return ["localhsm", "drill", *options, "--request", request, "--", sys.executable, "service.py", *bugs.split()]
+
+    def environment(self):
+        return {**ALICE, "PKCS11_MODULE": os.environ["LOCALHSM_TEST_PKCS11"], "PYTHONDONTWRITEBYTECODE": "1",
+                "PYTHONPATH": os.path.dirname(lab.__file__)}
+
+    def run_service(self, bugs, *options, prefix=(), **more):
+        return self.estate.run(*prefix, *self.command(bugs, *options, **more), env=self.environment(), timeout=280)
+
+    def scenarios(self, bugs, *options, status, **more):
+        """Drills the service, checks the exit status, and returns the trials by name."""
+        result = self.run_service(bugs, *options, **more)
+        self.assertEqual((status, 0), (result.status, result.answer["error_code"]), result)
+        self.report = result.data
+        return {trial["trial"]: trial for trial in result.data["trials"]}
+
+    def causes(self):
+        return [finding["cause"] for finding in self.report["findings"]]

@@ -1,0 +1,94 @@
+#!/usr/bin/env python3
+"""Tests how 'localhsm drill --request' supervises and judges services that misbehave."""
+
+import contextlib
+import os
+import pathlib
+import signal
+import subprocess
+
+import lab
+import signing
+from namespaces import WITH_MOUNTS, WITHOUT_MOUNTS
+from service_case import LOGIN_GUESS, REQUEST, ServiceCase
+
+SOON = ("--recover-within", "1s")
+
+
+def processes_with(argument):
+    found = []
+    for path in pathlib.Path("/proc").glob("[0-9]*/cmdline"):
+        with contextlib.suppress(OSError):
+            found += [path] if argument.encode() in path.read_bytes() else []
+    return found
+
+
+class SupervisionTest(ServiceCase):
+    def test_lost_login_alone_is_a_warning(self):
+        trials = self.scenarios("logs-in-once", "--only", "idle-outage", *SOON, status=0)
+        self.assertEqual(["stuck", "same"], [trial["verdict"] for trial in trials.values()])
+        self.assertRegex(self.report["summary"], f"^Drill passed with a warning.*{LOGIN_GUESS}")
+        self.scenarios("logs-in-once", "--only", "idle-outage", "--fail-on", "stuck", *SOON, status=1)
+
+    def test_service_that_stays_down_if_its_login_survives_fails(self):
+        trials = self.scenarios("insists", "--only", "idle-outage+" + LOGIN_GUESS, *SOON, status=1)
+        self.assertIn("CKR_USER_ALREADY_LOGGED_IN", trials["idle-outage+" + LOGIN_GUESS]["errors"])
+
+    def test_service_that_ignores_a_failed_start_fails(self):
+        trial = self.scenarios("no-second-start", "--only", "start-in-outage", "--recover-within", "3s",
+                               status=1)["start-in-outage"]
+        self.assertEqual((["start-in-outage"], "stuck", True), (self.causes(), trial["verdict"], trial["restart-helped"]))
+
+    def test_service_that_exits_is_restarted(self):
+        trial = self.scenarios("exits", "--only", "start-in-outage", status=0)["start-in-outage"]
+        self.assertEqual("recovered", trial["verdict"])
+        self.assertEqual(trial["exits"] + 1, trial["restarts"])
+
+    def test_successes_without_an_hsm_are_not_a_recovery(self):
+        trial = self.scenarios("one-key", "--only", "replace", *SOON, request=REQUEST.replace("-fsS", "-sS"),
+                               status=1)["replace"]
+        self.assertEqual((["replace"], {"succeeded"}), (self.causes(), {each["result"] for each in trial["requests"]}))
+
+    def test_replacement_does_not_wait_for_simulated_delays(self):
+        self.estate.lab_command("set", "lag", "realistic")
+        self.scenarios("", "--only", "replace", status=0)
+
+    def test_one_failed_request_fails_the_load(self):
+        trial = self.scenarios("flaky", "--only", "load", "--requests", "4", status=1)["load"]
+        self.assertEqual((["load"], 1), (self.causes(), [each["result"] for each in trial["requests"]].count("failed")))
+        self.assertEqual({"operations": 1, "logins": 0, "searches": 0, "sessions": 0, "session-keys": 0},
+                         trial["calls-per-request"])
+
+    def test_hanging_request_is_killed_with_its_children(self):
+        request = f"{REQUEST} && echo >>count && if [ $(wc -l <count) = 3 ]; then sleep 987654 | cat; fi"
+        trial = self.scenarios("", "--only", "load", "--requests", "3", "--timeout", "3", request=request, status=1)["load"]
+        self.assertEqual("timed-out", trial["requests"][1]["result"])
+        self.assertEqual([], processes_with("sleep\x00987654"))
+
+    def test_service_that_cannot_start_is_an_error_with_both_outputs(self):
+        result = self.estate.run("localhsm", "drill", "--fail-on", "never", "--request", "echo refused; false", "--",
+                                 "sh", "-c", "echo no configuration; exit 7")
+        self.assertEqual(1, result.status)
+        self.assertIn("exited with status 7", result.data)
+        self.assertRegex(result.stderr, r"(?s)no configuration.*refused")
+
+    def test_works_without_root_and_without_namespaces(self):
+        for prefix in [*list(WITH_MOUNTS.values())[1:2], *list(WITHOUT_MOUNTS.values())[-1:]]:
+            with self.subTest(prefix):
+                self.scenarios("", "--only", "load,replace", "--requests", "2", prefix=prefix, status=0)
+
+    def test_ctrl_c_stops_a_daemon_and_the_request(self):
+        started = pathlib.Path(self.shared_file("started"))
+        command = ["drill", "--timeout", "200", "--request", f"touch {started}; sleep 876543", "--", "setsid", "-f", "sh",
+                   "-c", "trap '' TERM; sleep 876543"]
+        with subprocess.Popen([self.lab.program("localhsm"), *command], cwd=self.estate.work, stdout=subprocess.DEVNULL,
+                              env=self.estate.environment({"TMPDIR": os.path.dirname(started)}),
+                              preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL)) as drill:
+            signing.wait_for(started)
+            drill.send_signal(signal.SIGINT)
+        self.assertEqual((-signal.SIGINT, [], ["started"]),
+                         (drill.returncode, processes_with("sleep\x00876543"), os.listdir(started.parent)))
+
+
+if __name__ == "__main__":
+    lab.main()
