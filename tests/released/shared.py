@@ -97,6 +97,12 @@ class Version060Test(Dumped, lab.LabTest):
     ARCHIVE, ANSWERS = released.Version060Test.ARCHIVE, released.Version060Test.ANSWERS
     SLOW = released.Version060Test.SLOW
 
+    def share(self, estate):
+        """By default, only the dumps are tested, because the other archives already share estates of this schema."""
+        if not FULL_SIZE:
+            self.skipTest("it needs LOCALHSM_TEST_FULL_SIZE=1")
+        return super().share(estate)
+
 
 class Version050Test(Dumped, lab.LabTest):
     ARCHIVE, ANSWERS = released.Version050Test.ARCHIVE, released.Version050Test.ANSWERS
