@@ -89,7 +89,7 @@ static const struct {
 #define IGNORED_ERROR "ignored-error", "The command reports success after it skips an operation"
 #define ALLOW_FAILED_REQUESTS                                                                      \
 	"If the command tests a service that reports a failed request to its caller, or if it "    \
-	"skips the operation on purpose, add --allow-failed-requests. "
+	"skips the operation on purpose, add --allow-failed-requests."
 #define FAILED_READ                                                                                \
 	"failed-read", "The command treats a failed query as an empty result",                     \
 	    "Stop the script if a login or a list command fails. A failed query doesn't mean "     \
@@ -175,14 +175,12 @@ static const struct row {
 	    "them."}},
     {PROBLEM_IGNORED_CALL, RESOURCE_OTHER,
 	{IGNORED_ERROR,
-	    ALLOW_FAILED_REQUESTS
-	    "Otherwise, check the result of every call. Retry a failed operation, and exit with a "
-	    "nonzero status if it keeps failing.",
+	    "Check the result of every call. Retry a failed operation, and exit with a nonzero "
+	    "status if it keeps failing. " ALLOW_FAILED_REQUESTS,
 	    ""}},
     {PROBLEM_IGNORED_COMMAND, RESOURCE_OTHER,
 	{IGNORED_ERROR,
-	    ALLOW_FAILED_REQUESTS
-	    "Otherwise, check each response, and stop as soon as a step fails.",
+	    "Check each response, and stop as soon as a step fails. " ALLOW_FAILED_REQUESTS,
 	    CHECK_RESPONSE}},
     {PROBLEM_NO_CALL_RETRY, RESOURCE_OTHER,
 	{"no-retry", "The application has to be restarted after a temporary failure",
