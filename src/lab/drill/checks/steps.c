@@ -35,7 +35,7 @@ static bool deletes_copy(const struct drill_trial *trial, const struct drill_ste
 /* Returns true if 'text' contains 'word' between two 'delimiter' characters. */
 static bool has_word(const char *text, const char *word, char delimiter)
 {
-	for (const char *at = text; *word && at && (at = strstr(at + 1, word)) != NULL;) {
+	for (const char *at = text; *word && (at = strstr(at + 1, word)) != NULL;) {
 		if (at[-1] == delimiter && at[strlen(word)] == delimiter)
 			return true;
 	}
@@ -52,7 +52,7 @@ static enum drill_blame blame_step(
 	    (damage->damage == DAMAGE_LOSS ? strcmp(step->kind, "user-delete") == 0
 					   : strstr(step->command, " --name label ") != NULL))
 		return BLAME_LIKELY;
-	if (!step->is_made || !has_word(kinds, step->kind, ' '))
+	if (!step->is_made || !kinds || !has_word(kinds, step->kind, ' '))
 		return BLAME_NONE;
 	/* A label can move to another key, so only the reference identifies a lost key. */
 	if (damage->reference && step->deleted_key)
