@@ -216,7 +216,7 @@ static void explain_no_match(struct command_context *context, const struct audit
 		    "deleted keys, run:",
 		    bytes_text(&command));
 	else if (query->username)
-		context_warn_lines_after(context,
+		context_hint_lines_after(context,
 		    "No event matches. If a login names a user who doesn't exist, the log shows "
 		    "'...' instead of the name. To list all failures, run:",
 		    bytes_text(&command));
