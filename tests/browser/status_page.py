@@ -130,6 +130,7 @@ class PageTest(lab.LabTest):
         name(self.estate, self.cluster, "W" * 250)
         set_fault(self.estate, self.hsms[0], "throttled")
         path = self.estate.write("estate.html", self.estate.lab_command("status", "--output", "html").stdout)
+        self.browser.open("about:blank")  # An earlier test's live page might still send requests.
         self.browser.emulate(360, "dark")
         self.browser.open("file://" + path)
         self.assertIn("only the first 200 of 201", self.browser.text("#keys"))
