@@ -6,6 +6,7 @@
 feature_tests = {
   'apply/schema': ['thorough'],
   'audit/logs': ['thorough'],
+  'audit/questions': [],
   'check/command': [],
   'check/rules': ['long'],
   'check/walk': ['long'],
