@@ -20,7 +20,7 @@ TIME_LIMIT = 180  # Seconds for one command. cloudhsm-cli itself retries for 87 
 
 # Child processes don't inherit these variables. SHELLOPTS could make a shell script trace its passwords.
 WITHHELD_VARIABLES = ("CLOUDHSM_ROLE", "CLOUDHSM_PIN", "DESTINATION_CLOUDHSM_ROLE", "DESTINATION_CLOUDHSM_PIN",
-                      "SIGNING_KEY_PASS_PHRASE", "SHELLOPTS", "CDPATH")
+                      "SIGNING_KEY_PASS_PHRASE", "SHELLOPTS", "CDPATH", "LOCALHSM_OUTPUT")
 AWS_VARIABLES = {"AWS_PAGER": "", "AWS_CLI_AUTO_PROMPT": "off", "AWS_CLI_ERROR_FORMAT": "legacy"}
 
 # A terminal sends these signals to all of its processes. Children block them, so that a change in progress can finish.
