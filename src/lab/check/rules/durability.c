@@ -37,11 +37,11 @@ void rule_two_hsms(struct checker *checker)
 	finding_begin(checker, NULL);
 	say(checker,
 	    "The cluster has only two HSMs, and clients require two HSMs by default. If one HSM "
-	    "fails, running applications keep using the keys that they have already used, so you "
-	    "might not notice. However, an application that restarts can't use any key until AWS "
-	    "replaces the HSM, and no client can list or create keys. You can let clients use a "
-	    "single HSM by disabling the key availability check, but keys that you create during "
-	    "an outage would then exist on only one HSM.");
+	    "fails, running applications keep using the keys that they have already used or, in "
+	    "Java, looked up, so you might not notice. However, an application that restarts can't "
+	    "use any key until AWS replaces the HSM, and no client can list or create keys. You "
+	    "can let clients use a single HSM by disabling the key availability check, but keys "
+	    "that you create during an outage would then exist on only one HSM.");
 	repair_by_new_hsm(checker);
 }
 
