@@ -12,7 +12,7 @@ from terminal import Terminal
 LONG_USER = "u" * 31
 LONG_LABEL = "\u6f22\u5b57 " * 8 + "x" * 60
 # Only lines that contain a command or a path may be wider than 80 columns.
-COMMAND = re.compile(r" +(((Reproduce|Request) +)?\S*(localhsm|cloudhsm-cli) |sh script.sh |/\S+$)")
+COMMAND = re.compile(r" +(((Reproduce|Request|\w+ run|Then) +)?\S*(localhsm|cloudhsm-cli) |sh script.sh |/\S+$)")
 COLOUR = re.compile(r"\x1b\[[\d;]*m")
 
 
