@@ -208,6 +208,8 @@ const struct command command_doctor = {
 	"need a recent version of OpenSSL. Its result is 'ok' either way, because the other "
 	"algorithms still work. The check doesn't cover the OpenSSL provider, which uses the "
 	"application's OpenSSL library, or a JAR file from another build.\n\n"
+	"The check named 'maven' compares the JCE provider in ~/.m2/repository with the installed "
+	"JAR file, because Maven keeps its cached copy when you upgrade localhsm.\n\n"
 	"The results include the critical findings and warnings that 'localhsm check' reports for "
 	"each configured cluster. Each critical finding counts as a failed check. Text output "
 	"reduces a cluster's findings to one line, except for those that explain why a client on "
