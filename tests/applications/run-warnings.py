@@ -185,6 +185,11 @@ for each in batch: session.call("C_DestroyObject", each)
         self.assertRegex(said, r"^localhsm run: \S+ loaded a library \(PKCS #11\) from localhsm \d\S+, but was "
                                r"started by localhsm 99.0.0.*\n$")
 
+    def test_the_drill_reports_a_library_from_another_version_once(self):
+        done = self.estate.run("localhsm", "drill", "--", "env", "LOCALHSM_RUN_VERSION=99.0.0",
+                               *self.application("", 0, PRELUDE))
+        self.assertEqual((0, 1), (done.status, done.stderr.count("started by localhsm 99.0.0")), done)
+
     def test_closing_the_last_session_gets_its_own_advice(self):
         said = self.summary("""
 session.call("C_CloseSession")

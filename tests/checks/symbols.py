@@ -48,9 +48,13 @@ ALLOWED = {("base", "real-time", "clock_gettime"), ("sqlite-driver", "open", "cl
            # run --guess and a drill's trial reach every layer, also those that have no ports.
            ("base", "sandbox", "secure_getenv"), ("base", "sandbox", "environ"),
            # The drill starts processes, and limits their real time.
-           *(("drill", "process", name) for name in ("_exit", "clock_gettime", "setenv", "sigaction", "sigprocmask")),
-           *(("drill", "isolation", name) for name in ("_exit", "environ", "setenv")),
-           ("drill", "run", "_exit"), ("drill", "run", "sigaction"),
+           *(("drill", "isolation_process", name) for name in ("_exit", "setenv", "sigaction", "sigprocmask")),
+           *(("drill", "isolation_isolation", name) for name in ("_exit", "environ", "setenv")),
+           *(("drill", "run", name) for name in ("_exit", "clock_gettime", "sigaction")),
+           ("drill", "service_keeper", "_exit"), ("drill", "service_request", "_exit"),
+           # A service's supervisor learns its scenario from the environment.
+           ("drill", "service_trials", "setenv"), ("drill", "service_supervisor", "getenv"),
+           ("drill", "service_supervisor", "sigprocmask"),
            # run is the parent of the user's command, and passes signals on.
            *(("run", "child", name) for name in ("_exit", "sigaction", "sigprocmask", "pthread_sigmask")),
            ("run", "network", "_exit"),

@@ -31,7 +31,7 @@ class ServiceTest(ServiceCase):
 
     def test_service_that_creates_its_session_key_once_fails_under_both_behaviors(self):
         trials = self.scenarios("one-key", "--only", "idle-outage", "--recover-within", "1s", status=1)
-        self.assertEqual({"idle-outage": ("stuck", "no-recovery"), "idle-outage+" + LOGIN_GUESS: ("stuck", "no-recovery")},
+        self.assertEqual(dict.fromkeys(["idle-outage", "idle-outage+" + LOGIN_GUESS], ("stuck", "no-recovery")),
                          {name: (trial["verdict"], trial["reason"]) for name, trial in trials.items()})
         self.assertEqual(["no-recovery"], self.causes())
         self.assertIn("CKR_KEY_HANDLE_INVALID", trials["idle-outage"]["errors"])

@@ -37,7 +37,8 @@ class SupervisionTest(ServiceCase):
     def test_service_that_ignores_a_failed_start_fails(self):
         trial = self.scenarios("no-second-start", "--only", "start-in-outage", "--recover-within", "3s",
                                status=1)["start-in-outage"]
-        self.assertEqual((["start-in-outage"], "stuck", True), (self.causes(), trial["verdict"], trial["restart-helped"]))
+        self.assertEqual((["start-in-outage"], "stuck", True),
+                         (self.causes(), trial["verdict"], trial["restart-helped"]))
 
     def test_service_that_exits_is_restarted(self):
         trial = self.scenarios("exits", "--only", "start-in-outage", status=0)["start-in-outage"]
@@ -61,7 +62,8 @@ class SupervisionTest(ServiceCase):
 
     def test_hanging_request_is_killed_with_its_children(self):
         request = f"{REQUEST} && echo >>count && if [ $(wc -l <count) = 3 ]; then sleep 987654 | cat; fi"
-        trial = self.scenarios("", "--only", "load", "--requests", "3", "--timeout", "3", request=request, status=1)["load"]
+        trial = self.scenarios("", "--only", "load", "--requests", "3", "--timeout", "3", request=request,
+                               status=1)["load"]
         self.assertEqual("timed-out", trial["requests"][1]["result"])
         self.assertEqual([], processes_with("sleep\x00987654"))
 
@@ -79,8 +81,8 @@ class SupervisionTest(ServiceCase):
 
     def test_ctrl_c_stops_a_daemon_and_the_request(self):
         started = pathlib.Path(self.shared_file("started"))
-        command = ["drill", "--timeout", "200", "--request", f"touch {started}; sleep 876543", "--", "setsid", "-f", "sh",
-                   "-c", "trap '' TERM; sleep 876543"]
+        command = ["drill", "--timeout", "200", "--request", f"touch {started}; sleep 876543", "--",
+                   "setsid", "-f", "sh", "-c", "trap '' TERM; sleep 876543"]
         with subprocess.Popen([self.lab.program("localhsm"), *command], cwd=self.estate.work, stdout=subprocess.DEVNULL,
                               env=self.estate.environment({"TMPDIR": os.path.dirname(started)}),
                               preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL)) as drill:

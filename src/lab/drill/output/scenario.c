@@ -16,8 +16,7 @@ static const char *const conditions[SCENARIO_KINDS] = {
     [SCENARIO_IDLE_OUTAGE] = "An outage of every HSM began and ended between two requests.",
     [SCENARIO_START_IN_OUTAGE] = "The service started while no HSM answered.",
     [SCENARIO_REPLACE] = "Each HSM in turn was deleted and replaced.",
-    [SCENARIO_PASSWORD] = "The password changed, and the service kept the old one. Unless the "
-			  "user was already locked out, an outage and a restart followed.",
+    [SCENARIO_PASSWORD] = "The password changed, but the service kept using the old one.",
 };
 
 void scenario_append_picture(const struct drill_scenario *scenario, struct bytes *out)
