@@ -16,6 +16,8 @@ static const char kms_user_note[] =
 
 /* The usage attributes that 'localhsm check' may recommend disabling on a wrapping key. */
 #define WRAPPING_KEY_USAGE (FACT(ATTR_WRAP) | FACT(ATTR_UNWRAP) | FACT(ATTR_DECRYPT))
+/* AWS's example of 'key replicate' shows this attribute as true for an extractable key. */
+#define UNRELIABLE_FACT FACT(ATTR_NEVER_EXTRACTABLE)
 /* cloudhsm-cli prints U+FFFD in place of bytes that aren't valid UTF-8. */
 #define REPLACEMENT_CHARACTER "\xef\xbf\xbd"
 
@@ -122,7 +124,12 @@ void verify_compare_copy(struct verification *verification, struct row *row,
 {
 	const uint64_t stricter = key_stricter_facts(expected, copy);
 
-	verify_add_differences(verification, row, ALL_FACTS & ~stricter, expected, copy);
+	verify_add_differences(
+	    verification, row, ALL_FACTS & ~stricter & ~UNRELIABLE_FACT, expected, copy);
+	if (key_differences(expected, copy, UNRELIABLE_FACT) != 0)
+		verify_add_detail(verification, row,
+		    "The 'never-extractable' attribute differs from the original's. No user can "
+		    "change that attribute, so no action is required.");
 	for (unsigned fact = 0; fact < KEY_FACTS; fact++) {
 		if (stricter & WRAPPING_KEY_USAGE & FACT(fact))
 			verify_add_detail(verification, row,
@@ -160,11 +167,12 @@ static void compare_source(
     struct verification *verification, const struct planned_key *key, struct row *row)
 {
 	const size_t first = row->n_differences;
+	const uint64_t ignored = is_in_place(&verification->plan) ? UNRELIABLE_FACT : 0;
 
 	if (key->on_source)
 		verify_add_differences(verification, row,
-		    verification->plan.kind == DESTINATION_KMS ? KMS_FACTS : ALL_FACTS, &key->facts,
-		    key->on_source);
+		    verification->plan.kind == DESTINATION_KMS ? KMS_FACTS : ALL_FACTS & ~ignored,
+		    &key->facts, key->on_source);
 	else if (row->is_deleted)
 		verify_add_detail(verification, row, DELETED_FROM_SOURCE);
 	if (row->n_differences > first)
@@ -264,12 +272,12 @@ static void judge_copy(struct verification *verification, const struct planned_k
 /*
  * Returns true if the runbook compared the key material of a key and its copy. The runbook may have
  * done so even if it then marked the key as failed, for example because the key's quorum approvers
- * had no signing keys.
+ * had no signing keys. A run that couldn't check a finished key keeps the earlier run's proof.
  */
 static bool has_compared(const struct runbook_result *runbook_result)
 {
 	return strcmp(runbook_result->result, "moved") == 0 ||
-	       (strcmp(runbook_result->result, "failed") == 0 && *runbook_result->proof != '\0');
+	       (strcmp(runbook_result->result, "unproved") != 0 && *runbook_result->proof != '\0');
 }
 
 /*

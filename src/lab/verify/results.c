@@ -232,11 +232,24 @@ static const char *choose_mode(struct verification *verification)
 		   : "rehearsal";
 }
 
+/* Prefers the results of the run that saved the inventory, such as result-lists-real-2.csv. */
+static const char *choose_results(struct verification *verification, const char *mode)
+{
+	const char *name = "", *path;
+
+	for (const char *at = or_empty(verification->request.lists);
+	     (at = strstr(at, "lists-")) != NULL; at++)
+		name = pool_format(&verification->pool, "%.*s", (int)strcspn(at, "/"), at);
+	path = path_in_plan_directory(verification, "result", name, "csv");
+	return file_exists(path) ? path
+				 : path_in_plan_directory(verification, "result", mode, "csv");
+}
+
 int verify_read_results(
     struct verification *verification, const char **new_cluster, struct error *err)
 {
 	const char *mode = choose_mode(verification);
-	const char *path = path_in_plan_directory(verification, "result", mode, "csv");
+	const char *path = choose_results(verification, mode);
 	struct error failure = ERROR_INIT;
 	const int rc = read_created_clone(verification, mode, err);
 

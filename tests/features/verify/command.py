@@ -247,7 +247,11 @@ class VerifyTest(LabTest):
         for name in sorted(set(flags) - {"token", "extractable", "wrap-with-trusted", "destroyable", "modifiable"}):
             self.migrate("new-clone")
             self.copy_of("same")["attributes"][name] ^= True
-            self.assertFails("same", "differs", name)
+            if name == "never-extractable":  # AWS's own example of 'key replicate' has this difference.
+                self.verify(0)
+                self.assertIn(name, self.row("same")["detail"])
+            else:
+                self.assertFails("same", "differs", name)
         for name, value in (("encrypt", False), ("id", "0x01"), ("label", "renamed")):
             for _ in self.each("cluster"):
                 self.copy_of("copy")["attributes"][name] = value
