@@ -57,6 +57,7 @@ feature_tests = {
   'migration/runbook_review': [],
   'migration/runbook_rules': ['long'],
   'migration/runbook_safety': ['long'],
+  'migration/runbook_terms': ['long'],
   'migration/runbook_walk': ['long'],
   'parity/command': ['thorough'],
   'parity/level_2': ['long'],

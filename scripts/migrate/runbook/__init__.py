@@ -21,7 +21,9 @@ The code follows these rules:
 4. Attributes that would make a mistake permanent are set after the key is verified, unless that would need more quorum
    approvals.
 5. Passwords travel only through pipes and the environment of cloudhsm-cli. A rejected password is not tried again.
-6. One failed key doesn't stop the others, and cleanup runs after every exception and signal.
+6. One failed key doesn't stop the others, but repeated failures stop the export of similar keys. Cleanup runs after
+   every exception and signal.
+7. One page, the terms, says who will control the keys (terms.py). The run reads that back before an irreversible step.
 
 The inventory is the directory that the script "collect" saves. Identifiers call a migration method a "route".
 """

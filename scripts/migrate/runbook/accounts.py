@@ -111,6 +111,10 @@ class Account:
         return {read_reference(entry): entry["attributes"]["label"].text_or("")
                 for entry in self._list_entries(*options)}
 
+    def count_keys(self, key_filter: str) -> int:
+        """Counts the keys that the user can see and that match a filter, without reading them all."""
+        return self.read("key", "list", "--filter", key_filter, "--max-items", "1")["total_key_count"].integer()
+
     def find_keys(self, key_filter: str) -> dict[str, Key]:
         """Returns the user's own keys that match a filter."""
         return {read_reference(entry): key_from_list(entry, self.name)

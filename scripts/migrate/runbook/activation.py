@@ -15,7 +15,7 @@ from .aws import Aws
 from .cluster import Cluster
 from .connection import ADMIN
 from .errors import Failure, Fatal, UsageError
-from .files import flush, make_directory, read_possibly_truncated, write_durably
+from .files import certificates_in, flush, make_directory, read_possibly_truncated, write_durably
 from .gate import Precondition
 from .host import Host
 from .ledger import CLUSTER
@@ -57,7 +57,8 @@ class CertificateAuthority:
             return
         if not self._options.ca_key:
             raise UsageError("--ca-cert requires --ca-key, because the runbook needs the CA's private key to sign the "
-                             "new cluster's certificate.")
+                             "new cluster's certificate. The key is never saved, so pass it to each run until the "
+                             "cluster is initialized.")
         option = "--ca-key"
         try:
             from_key = self._signer.public_key(self.key)
@@ -176,8 +177,10 @@ def initialize(cluster: Cluster, authority: CertificateAuthority, aws: Aws, wait
                            lambda: cluster.describe().identity_certificates == identity and not is_initialized(cluster))
     try:
         certificate = authority.sign(dict(identity).get("ClusterCsr", ""))
+        anchor = certificate.with_name("trust-anchor.crt")
+        anchor.write_text("".join(certificates_in(authority.certificate)))
         aws.change(cluster.region, "cloudhsmv2", "initialize-cluster", "--cluster-id", cluster.id,
-                   "--signed-cert", f"file://{certificate}", "--trust-anchor", f"file://{authority.certificate}",
+                   "--signed-cert", f"file://{certificate}", "--trust-anchor", f"file://{anchor}",
                    only_if=only_if)
     except Failure as failure:
         raise Fatal(f"Can't initialize {cluster.id}. {failure}") from None

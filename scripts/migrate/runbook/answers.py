@@ -43,7 +43,7 @@ def read_response(lines: Iterable[str], remarks: list[str]) -> Json:
             response.append("{")
         else:
             remarks.append(line)
-    raise Silence("cloudhsm-cli exited or timed out without a response.")
+    raise Silence("cloudhsm-cli exited or timed out without a response. If it timed out, raise --command-timeout.")
 
 
 def data_of(text: str) -> Json:

@@ -116,6 +116,9 @@ class Approvals:
         for approver in approvers:
             with contextlib.suppress(OSError):
                 signature = (directory / f"{approver.name}.sig").read_bytes()
+                if b"PRIVATE KEY" in signature:
+                    raise Failure(f"The file {approver.name}.sig contains a private key instead of a signature, so the "
+                                  "runbook didn't send it. Sign the token with the command that the runbook prints.")
                 if len(signature) >= SIGNATURE_BYTES:
                     signatures.append({"username": approver.name, "role": approver.user.role,
                                        "signature": base64.b64encode(signature).decode()})

@@ -20,7 +20,7 @@ NEW_CLUSTER_FIELDS = {"members": {"Mode": {"shape": "ClusterMode"}, "NetworkType
 API_MODEL_ADDITIONS = {"version": 1.0, "merge": {"shapes": {
     "ClusterMode": {"type": "string"},
     "NetworkType": {"type": "string"},
-    "Cluster": NEW_CLUSTER_FIELDS,
+    "Cluster": {"members": {**NEW_CLUSTER_FIELDS["members"], "HsmTypeRollbackExpiration": {"shape": "Timestamp"}}},
     "CreateClusterRequest": NEW_CLUSTER_FIELDS,
     "ModifyClusterRequest": {"required": ["ClusterId"], "members": {"HsmType": {"shape": "HsmType"}}}}}}
 

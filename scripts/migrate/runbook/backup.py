@@ -11,6 +11,7 @@ old backup restores passwords, users, and keys that have been replaced since. Th
 from __future__ import annotations
 
 import contextlib
+import datetime
 import itertools
 import re
 from dataclasses import dataclass
@@ -27,7 +28,7 @@ from .options import Options
 from .plan import REPLAN, Plan
 from .report import Level, Report
 from .state import Progress, digest
-from .text import plural
+from .text import plural, printable
 from .values import Json
 from .waiting import Waiter
 
@@ -46,15 +47,22 @@ REJECTIONS = ("CloudHsm", *COMMON_REJECTIONS)
 class Backup:
     id: str
     state: str
-    created: str  # Sorts chronologically.
+    created: float  # In seconds since the epoch.
     source_backup: str  # For a copy from another Region, the ID of the original.
     tags: tuple[tuple[str, str], ...]
 
 
+def read_time(value: Json) -> float:
+    """The AWS CLI prints a number of seconds, or an ISO 8601 time in the host's time zone."""
+    text = str(value.scalar())
+    for pattern in "%Y-%m-%dT%H:%M:%S.%f%z", "%Y-%m-%dT%H:%M:%S%z":
+        with contextlib.suppress(ValueError):
+            return float(text) if ":" not in text else datetime.datetime.strptime(text, pattern).timestamp()
+    raise Failure(f"aws printed a backup's creation time in an unknown format: {printable(text)}.")
+
+
 def read_backup(entry: Json) -> Backup:
-    created = entry["CreateTimestamp"].scalar()  # A number of seconds or an ISO 8601 time, as the AWS CLI is set up.
-    return Backup(entry["BackupId"].text(), entry["BackupState"].text(),
-                  f"{created:020.6f}" if isinstance(created, (int, float)) else str(created),
+    return Backup(entry["BackupId"].text(), entry["BackupState"].text(), read_time(entry["CreateTimestamp"]),
                   entry["SourceBackup"].text_or(""), read_tags(entry))
 
 

@@ -9,6 +9,7 @@ from typing import Collection, Sequence
 from .cluster import Cluster
 from .cluster_checks import check_is_ready, check_type_and_mode, describe_cluster
 from .configure import ClientSetup
+from .connection import ADMIN
 from .copying import CopyingRoute
 from .destination_checks import DestinationCheck
 from .errors import Failure, Fatal, UsageError
@@ -18,9 +19,11 @@ from .password_commands import PasswordCommands
 from .preflight import check_read_permission
 from .protection import compare_mtls, report_lower_quorum_values, report_missing_mfa
 from .report import STDERR, Level
-from .results import MIGRATED, Row
+from .results import Row
 from .route import Setup
 from .signatures import SignatureTest
+from .terms import Lines
+from .text import listing
 from .transfer import Transfer
 from .transport import Transport
 from .users import Users
@@ -63,6 +66,17 @@ class ClusterRoute(CopyingRoute):
     def aws_commands(self) -> list[str]:
         return CREATION_COMMANDS + self.setup_commands if self.creates_cluster else []
 
+    def own_terms(self) -> Lines:
+        relation = "a clone of the source" if self.keeps_references else "not a clone of the source"
+        name = "a new cluster" if self.creates_cluster else self.destination.title
+        yield "Destination", f"{name} in {self.plan.destination}, {relation}"
+        if self.creates_cluster:
+            yield "HSMs", f"{self.new_cluster.hsm_count} in {listing(sorted(self.new_cluster.subnets()))}"
+        yield from (("CA", text) for text in self.client_setup.describe_ca())
+        yield from (("New password", name) for name in self.terms.kept["new_passwords"])
+        # Activation gives every new cluster this admin, unless the cluster is a clone.
+        yield from self.users.describe({"admin": ADMIN} if self.creates_cluster and not self.keeps_references else {})
+
     # The preflight
 
     @abc.abstractmethod
@@ -93,6 +107,8 @@ class ClusterRoute(CopyingRoute):
             self.client_setup.check_can_configure()
         if self.new_cluster.is_finished and not self.client_setup.connection_problem():
             self.destination_check.check_contents(self.saved_keys())
+        if self.options.ca_cert:
+            self.client_setup.check_ca_has_signed(self.destination, is_connected=True)
         self.check_new_cluster()
 
     def _check_existing_destination(self) -> None:
@@ -113,10 +129,13 @@ class ClusterRoute(CopyingRoute):
                                 "then check the destination's users and keys before it changes any cluster.")
             self.client_setup.check_can_configure()
             self.client_setup.check_ca_has_signed(self.destination)
+            self.destination_check.check_shared_users()
 
     def _check_destination_contents(self) -> None:
         self.destination_check.check_contents(self.saved_keys())
         self.destination_check.check_users_can_be_added()
+        self.destination_check.check_shared_users()
+        self.client_setup.check_ca_has_signed(self.destination, is_connected=True)
 
     def check_permissions(self) -> None:
         # Without this permission, a later run wouldn't see the new cluster's tag, and would create a second cluster.
@@ -135,8 +154,9 @@ class ClusterRoute(CopyingRoute):
 
     # The migration
 
-    def use_existing_cluster(self) -> None:
-        if self.plans_new_cluster:
+    def begin(self) -> None:
+        super().begin()
+        if self.options.destination_cluster_id:
             record_cluster_id(self.destination, self.plan, self.options)
 
     def add_remaining_hsms(self) -> None:
@@ -145,9 +165,12 @@ class ClusterRoute(CopyingRoute):
         self.client_setup.forget_single_address()
 
     def provide_users(self) -> None:
+        self.client_setup.check_ca_has_signed(self.destination, is_connected=True)
         if self.report.print_findings(STDERR, [Level.STOP]):
             raise Fatal("No users or keys were migrated, because the runbook found problems on the destination. See "
                         "the list above.")
+        self.review_terms()  # A new clone's users weren't known until now.
+        self.terms.save()
         self.destination.find_admin()
         self.users.provide()
         if self.options.dry_run:  # Otherwise, this is part of the final check.
@@ -198,6 +221,6 @@ class ClusterRoute(CopyingRoute):
         self.destination_check.check_final_state(self.options.allow_new_keys)
         self._compare_protection()
         super().check_final_state()
-        if self.inventory:
-            check_labels(self.plan, self.inventory.keys_file(self.source), self.inventory.keys_file(self.destination),
-                         len(self.results.having(MIGRATED)), self.report)
+        source_keys, destination_keys = self.final_keys(self.source), self.final_keys(self.destination)
+        if source_keys and destination_keys:  # A missing list is reported with the inventory.
+            check_labels(self.plan, source_keys, destination_keys, self.report)

@@ -201,7 +201,7 @@ class Client:
 
     def start_session(self, selector: Sequence[str]) -> Session:
         dialog = self._host.start_dialog([self._cli, "interactive", *selector])
-        return Session(dialog, self.capabilities.supports_quotes)
+        return Session(dialog, self.capabilities.supports_quotes, self._host.time_limit)
 
     def _session(self, selector: Sequence[str], logins: Sequence[Login], may_reuse: bool = True) -> Session:
         """Returns a logged-in session. Each cluster has at most one for an admin and one for a crypto user."""

@@ -4,24 +4,29 @@ from __future__ import annotations
 
 import contextlib
 import os
+import re
 import stat
 import time
 from pathlib import Path
 
 from .cluster import Cluster
 from .errors import Failure, Fatal
-from .files import flush, read_possibly_truncated, write_durably
+from .files import certificates_in, flush, read_possibly_truncated, write_durably
 from .gate import Gate
 from .guards import Programs
 from .host import Host, sleep
 from .options import Options
 from .report import Level, Report
+from .state import pem_fingerprint
+
+WRONG_ISSUER = {(code, "0") for code in ("7", "18", "20", "21")}  # The codes and depth that "openssl verify" prints.
 
 
 class ClientSetup:
     def __init__(self, source: Cluster, destination: Cluster, runbook_directory: Path, options: Options, host: Host,
                  programs: Programs, gate: Gate, report: Report) -> None:
         self.ca_cert = options.ca_cert  # The destination's CA certificate. None selects the client's default.
+        self.has_own_ca = False  # True if the runbook creates the destination's CA.
         self._tls_options: list[str] = []
         self._source = source
         self._destination = destination
@@ -65,6 +70,20 @@ class ClientSetup:
                 "--protocol tcp --port 2223-2225 --cidr HOST_ADDRESS/32\n"
                 f"  Also check that hsm_ca_file in {self._config} is the destination's CA certificate.")
 
+    def _ca_file(self) -> Path:
+        configured = self._destination.configuration()
+        return self.ca_cert or Path(configured and configured.ca_file or self._config.with_name("customerCA.crt"))
+
+    def describe_ca(self) -> list[str]:
+        """Returns the lines of the terms: the subject and fingerprint of each certificate in the CA's file."""
+        if self.has_own_ca:
+            return [f"created by the runbook, which saves the private key UNENCRYPTED in ca-{self._options.mode}"]
+        lines, command = [], ["openssl", "x509", "-noout", "-subject", "-nameopt", "RFC2253"]
+        with contextlib.suppress(Failure, OSError):
+            lines = [f"{self._host.output(*command, stdin=pem).partition('=')[2].strip()}, SHA-256 "
+                     f"{pem_fingerprint(pem)}" for pem in certificates_in(self._ca_file())]
+        return lines or ["unknown, because the runbook can't read the CA certificate"]
+
     # Preflight checks
 
     def check_can_configure(self) -> None:
@@ -77,26 +96,27 @@ class ClientSetup:
                                  f"file {self._config}. Run the runbook as a user who can write to that file and its "
                                  "directory.")
 
-    def check_ca_has_signed(self, cluster: Cluster) -> None:
+    def check_ca_has_signed(self, cluster: Cluster, is_connected: bool = False) -> None:
+        """If the client is connected, it has accepted the certificates' dates, and only their issuer matters."""
         if not cluster.description.certificate or not (self.ca_cert or os.access(self._config, os.R_OK)):
             return
-        ca = self.ca_cert or self._config.with_name("customerCA.crt")
+        ca = self._ca_file()
+        name = "that you passed to --ca-cert" if self._options.ca_cert else f"in the file {ca}"
         # The client may accept the certificate in the source's configuration even if openssl doesn't.
-        level = Level.WARNING if self.ca_cert and not self._options.ca_cert else Level.STOP
+        level = Level.WARNING if self.ca_cert and not self._options.ca_cert and not is_connected else Level.STOP
         advice = f"Specify the {cluster.side} cluster's CA certificate with --ca-cert."
         if not os.access(ca, os.R_OK):
-            self._report.finding(level, f"Can't read {ca}. {advice}")
+            self._report.finding(Level.NOT_CHECKED if is_connected else level, f"Can't read {ca}. {advice}")
             return
-        certificate = self._host.scratch / "cluster.crt"
-        certificate.write_text(cluster.description.certificate)
-        outcome = self._host.run(["openssl", "verify", "-CAfile", str(ca), str(certificate)])
-        if "depth lookup" in outcome.stdout + outcome.stderr:
+        outcome = self._host.run(["openssl", "verify", "-CAfile", str(ca)], stdin=cluster.description.certificate)
+        errors = set(re.findall(r"error (\d+) at (\d+) depth lookup", outcome.stdout + outcome.stderr))
+        if errors & WRONG_ISSUER or errors and not is_connected:
             self._report.finding(level, f"The {cluster.side} cluster's certificate can't be verified with the CA "
-                                 f"certificate {ca}. Either a certificate has expired, or a different CA signed the "
-                                 f"cluster certificate. {advice}")
-        elif outcome.status != 0:
+                                 f"certificate {name}. Either a certificate has expired, or a different CA signed "
+                                 f"the cluster certificate. {advice}")
+        elif outcome.status != 0 and not errors:
             self._report.finding(Level.NOT_CHECKED, f"Can't tell whether the {cluster.side} cluster's certificate was "
-                                 f"signed by the CA in the file {ca}. {outcome.error_message()}")
+                                 f"signed by the CA {name}. {outcome.error_message()}")
 
     # Changes to this host
 
@@ -137,7 +157,7 @@ class ClientSetup:
             return ca
         copy = self._config.with_name(f"customerCA-{self._destination.id}.crt").resolve()
         with contextlib.suppress(OSError):
-            certificate = read_possibly_truncated(ca)
+            certificate = "".join(certificates_in(ca))
             if certificate.startswith(read_possibly_truncated(copy)):  # The copy is missing, truncated, or the same.
                 write_durably(copy, certificate, mode=0o644)
                 return copy

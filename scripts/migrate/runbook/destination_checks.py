@@ -11,6 +11,7 @@ from .cluster_checks import check_admins, check_agreement, report_foreign_tempor
 from .connection import CRYPTO_USER, KMS_USER
 from .errors import Failure
 from .keys import Key, differences_from_plan
+from .ledger import key_item
 from .plan import REPLAN, Plan
 from .report import Level, Report
 from .results import MIGRATED, PENDING, Results, Row
@@ -124,6 +125,22 @@ class DestinationCheck:
             self.report.finding(Level.WARNING, "The destination doesn't have enough space for the "
                                 f"{incoming + TEMPORARY_KEYS} keys that the migration will create. The cluster can "
                                 f"store {capacity} keys, and it already contains {present} keys. Delete unused keys.")
+
+    def check_shared_users(self) -> None:
+        """Warns if only a name identifies an existing user who will get a key. See require_same_users."""
+        rows = [row for row in self.results.having(PENDING)
+                if row.method != "restore" and not self.users.ledger.finished(key_item(row.reference))]
+        for name in sorted({name for row in rows for name in self.plan.keys[row.reference].key.shared_users}):
+            account, planned = self.destination.account(name), self.plan.users.get(name)
+            # Until the run can reach the destination, the plan is the only evidence that the user exists there.
+            exists = account.user.role or planned and planned.method == "exists" and (
+                (name, CRYPTO_USER) not in self.destination.passwords)
+            if exists and not account.can_log_in and not self.users.ledger.owns(f"{CREATE}:{name}"):
+                outcome = ("won't be shared with these users, because the destination rejected their passwords"
+                           if account.was_rejected else "will be shared with these users, although no login confirms "
+                           "that they are the same people as on the source")
+                self.report.finding(Level.WARNING, f"Keys {outcome}. Add their passwords on the destination to the "
+                                    "--destination-credentials file.", name)
 
     def check_users_can_be_added(self, except_user: str = "") -> None:
         if not self.source.users:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import re
 from pathlib import Path
 
 from .keys import TAG
@@ -45,6 +46,12 @@ def read_possibly_truncated(path: Path) -> str:
         return path.read_bytes().partition(b"\0")[0].decode("utf-8", "replace")
     except FileNotFoundError:
         return ""
+
+
+def certificates_in(path: Path) -> list[str]:
+    """Returns each certificate of a PEM file. The file can also contain a private key, so it is never passed on."""
+    pattern = r"-----BEGIN [A-Z0-9 ]*CERTIFICATE-----[A-Za-z0-9+/=\s]+-----END [A-Z0-9 ]*CERTIFICATE-----"
+    return [f"{certificate}\n" for certificate in re.findall(pattern, read_possibly_truncated(path))]
 
 
 def remove(path: Path) -> None:

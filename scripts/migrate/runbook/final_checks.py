@@ -90,7 +90,7 @@ class FinalInventory:
 
     def _check_coverage(self, cluster: Cluster) -> None:
         """A list silently omits an HSM that is degraded or still being created, so that HSM might be missing keys."""
-        reached = Json.load(self.keys_file(cluster).with_name("hsm-info.json")).count("serial-number")
+        reached = Json.load(self._keys_file(cluster).with_name("hsm-info.json")).count("serial-number")
         clusters = map(read_description, Json.load(self.directory / cluster.side / "clusters.json")["Clusters"].array())
         hsms = [hsm for each in clusters if each.id == cluster.id for hsm in each.hsms
                 if hsm.state != "DELETE_IN_PROGRESS"]
@@ -98,14 +98,14 @@ class FinalInventory:
             self.report_gap(cluster, f"The inventory covers only {reached} of the cluster's {len(hsms)} HSMs. Wait "
                             "until every HSM is ACTIVE, and make sure that the client can reach each one.")
 
-    def keys_file(self, cluster: Cluster) -> Path:
+    def _keys_file(self, cluster: Cluster) -> Path:
         return self.directory / cluster.side / ("cluster" if cluster.is_default else cluster.id) / "keys.json"
 
     def keys(self, cluster: Cluster) -> dict[str, Key] | None:
         """Returns the saved keys by reference, or None if collect didn't save them."""
         if cluster.side not in self._keys:
             try:
-                entries = Json.load(self.keys_file(cluster))["data"]["matched_keys"].array()
+                entries = Json.load(self._keys_file(cluster))["data"]["matched_keys"].array()
                 self._keys[cluster.side] = link_pairs({key.reference: key for key in map(key_from_inventory, entries)})
             except Failure:
                 self._keys[cluster.side] = None

@@ -32,8 +32,8 @@ from .text import printable, shell_command
 from .values import Json
 
 # With --generate-cli-skeleton, aws parses the command and sends no request.
-READ_ONLY_AWS = (r"\S+ (describe-\S+|list-\S+|get-caller-identity|get-public-key|simulate-principal-policy"
-                 r"|\S+ --generate-cli-skeleton) ")
+READ_ONLY_AWS = (r"\S+ (describe-\S+|list-\S+|get-caller-identity|get-public-key|get-key-policy"
+                 r"|simulate-principal-policy|\S+ --generate-cli-skeleton) ")
 READ_ONLY_CLI = r"(user list|key list|cluster hsm-info|quorum token-sign list-\S+|cluster mtls (list|get)-\S+) "
 
 # Where a response identifies the resource that was created or changed.
@@ -100,7 +100,8 @@ class Gate:
         if not self._ledger:
             raise Fatal("Internal error: this command was blocked, because the preflight checks haven't finished: "
                         f"{shown}")
-        self._ledger.require_unfinished(only_if.item)
+        if self._ledger.finished(only_if.item):
+            raise NotSent(f"The runbook has already finished '{only_if.item}', and doesn't change it again.")
         if self.dry_run:
             write_line(STDOUT, f"{shown}  # as {user}" if user else shown)
             return None

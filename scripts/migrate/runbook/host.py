@@ -16,8 +16,6 @@ from typing import Mapping, Sequence
 from .errors import Failure, Silence
 from .text import sentence
 
-TIME_LIMIT = 180  # Seconds for one command. cloudhsm-cli itself retries for 87 seconds.
-
 # Child processes don't inherit these variables. SHELLOPTS could make a shell script trace its passwords.
 WITHHELD_VARIABLES = ("CLOUDHSM_ROLE", "CLOUDHSM_PIN", "DESTINATION_CLOUDHSM_ROLE", "DESTINATION_CLOUDHSM_PIN",
                       "SIGNING_KEY_PASS_PHRASE", "SHELLOPTS", "CDPATH", "LOCALHSM_OUTPUT")
@@ -106,7 +104,8 @@ class Dialog:
 
 
 class Host:
-    def __init__(self, scratch: Path) -> None:
+    def __init__(self, scratch: Path, time_limit: int) -> None:
+        self.time_limit = time_limit  # Seconds for one command.
         self.scratch = scratch  # A private temporary directory.
         self.lock: int | None = None  # Children inherit this descriptor, so the lock lasts until the last one exits.
         self.environment = {name: value for name, value in os.environ.items() if name not in WITHHELD_VARIABLES}
@@ -126,14 +125,15 @@ class Host:
         finally:
             signal.pthread_sigmask(signal.SIG_SETMASK, previous_mask)
 
-    @staticmethod
-    def _finish(process: subprocess.Popen[bytes], path: str, stdin: str, seconds: float) -> Outcome:
+    def _finish(self, process: subprocess.Popen[bytes], path: str, stdin: str, seconds: float | None) -> Outcome:
         program = os.path.basename(path)
         with process:
             try:
-                stdout, stderr = process.communicate(os.fsencode(stdin), seconds)
+                stdout, stderr = process.communicate(os.fsencode(stdin), seconds or self.time_limit)
             except subprocess.TimeoutExpired:
-                raise Silence(f"{program} did not finish within {seconds:.0f} seconds, so it was stopped.") from None
+                advice = "" if seconds else " To wait longer, pass --command-timeout."
+                raise Silence(f"{program} did not finish within {seconds or self.time_limit:.0f} seconds, so it was "
+                              f"stopped.{advice}") from None
             finally:
                 if process.poll() is None:
                     stop(process)
@@ -142,7 +142,7 @@ class Host:
     def run(self, command: Sequence[str], *, stdin: str = "", variables: Mapping[str, str] | None = None,
             seconds: float | None = None) -> Outcome:
         process = self._start(command, variables, subprocess.PIPE, subprocess.PIPE)
-        return self._finish(process, command[0], stdin, seconds or TIME_LIMIT)
+        return self._finish(process, command[0], stdin, seconds)
 
     def run_on_terminal(self, command: Sequence[str], variables: Mapping[str, str], seconds: float) -> Outcome:
         """Runs a program that prompts the operator."""

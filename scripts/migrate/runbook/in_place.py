@@ -37,6 +37,7 @@ from .report import Level
 from .results import EQUAL_LISTS, LABEL_ONLY, MATERIAL_NOT_COMPARED, Row
 from .route import BaseRoute, Setup
 from .terminal import is_in_foreground, prompt
+from .terms import Lines
 from .text import listing, shell_command
 
 OLD_TYPE, NEW_TYPE = "hsm1.medium", "hsm2m.medium"
@@ -47,6 +48,7 @@ MAX_WAIT_MINUTES = 900  # Half an hour for each of up to 28 HSMs, and an hour to
 # Saved records that let the next run notice a rollback: the state of the request, and the HSM IDs before it.
 CHANGE_RECORD, REQUESTED, ACCEPTED = "hsm-type-change", "requested", "accepted"
 HSMS_RECORD = "hsms-before-change"
+TIME_RECORD = "hsm-type-change-time"  # When the request was sent, in case the AWS CLI doesn't show the deadline.
 
 # The prefixes of the error codes with which AWS rejects a request. After any other error, such as a gateway's bare
 # HTTP status 504, the request may have taken effect.
@@ -73,6 +75,9 @@ class Route(BaseRoute):
 
     def destination_name(self) -> str:
         return f"the HSM type {NEW_TYPE}"
+
+    def own_terms(self) -> Lines:
+        yield "Destination", f"the source itself, whose HSMs AWS replaces with {NEW_TYPE} HSMs"
 
     def accepted_options(self) -> Collection[str]:
         return IN_PLACE_OVERRIDES
@@ -137,17 +142,17 @@ class Route(BaseRoute):
             self.stop_at_findings(list(Level), "To migrate despite the warnings, pass --allow-warnings."
                                   if can_override else "")
 
-    def finish_preflight(self) -> None:
-        """Gives an operator who is watching a real run the chance to act on the preflight's messages."""
-        if self.options.mode != "real" or self.options.dry_run or self._was_already_migrated or not is_in_foreground():
-            return
-        reply = prompt(f"AWS will replace all HSMs of {self.source.title}. If any user listed above might have a "
-                       "different password on some HSMs, stop now and set that user's password again. This step is "
-                       "especially important for admin users. Type 'yes' to start: ",
-                       self.options.approval_timeout, is_secret=False)
-        if reply != "yes":
-            raise Fatal("The migration wasn't confirmed, so it was not started.")
-        self.report.log("The person running the runbook typed 'yes' to confirm the migration.")
+    def begin(self) -> None:
+        """Gives an operator who is watching a real run the chance to act on the preflight's messages and the terms."""
+        is_real_change = self.options.mode == "real" and not self.options.dry_run and not self._was_already_migrated
+        if is_real_change and is_in_foreground():
+            if prompt(f"AWS will replace all HSMs of {self.source.title}. If any user listed above might have a "
+                      "different password on some HSMs, stop now and set that user's password again. This step is "
+                      "especially important for admin users. Type 'yes' to start: ",
+                      self.options.approval_timeout, is_secret=False) != "yes":
+                raise Fatal("The migration wasn't confirmed, so it was not started.")
+            self.report.log("The person running the runbook typed 'yes' to confirm the migration.")
+        super().begin()
 
     def _override_warnings(self) -> None:
         for level, text in self.report.pending_findings():
@@ -190,11 +195,13 @@ class Route(BaseRoute):
         self.source.list_users()  # Listing the keys takes long, so the users and the HSMs are compared once more.
         check_agreement(self.source, self.client, self.report)
         self.judge_preflight()
+        self.review_terms()
         self._require_same_hsms(checked_hsms)
         return True
 
     def _save_request(self) -> None:
         self.progress.save(HSMS_RECORD, self._hsm_ids())
+        self.progress.save(TIME_RECORD, str(self.waiter.now()))
         self.progress.save(CHANGE_RECORD, REQUESTED)
         self._is_request_unconfirmed = True
 
@@ -299,9 +306,14 @@ class Route(BaseRoute):
         deadline = self.source.description.rollback_deadline
         with contextlib.suppress(ValueError):
             deadline = utc_time(float(deadline))  # AWS CLI 1 prints seconds since the epoch.
-        limit = (f"The rollback deadline is {deadline}." if deadline else
-                 f"A rollback is possible only for {ROLLBACK_HOURS} hours after the migration started. AWS doesn't "
-                 "report a rollback deadline for this cluster, so it might already be too late to roll back.")
+        requested_at = self.progress.read(TIME_RECORD) or ""
+        limit = f"A rollback is possible only for {ROLLBACK_HOURS} hours after the migration started."
+        if deadline:
+            limit = f"The rollback deadline is {deadline}."
+        elif requested_at.isdecimal():
+            limit += f" That deadline is about {utc_time(int(requested_at) + ROLLBACK_HOURS * 3600)}."
+        elif not self.source_check.is_changing_type:
+            limit += " The AWS CLI shows no deadline, so it might already be too late to roll back."
         return (f"{limit} A rollback restores the users and keys to their state at the start of the migration, so any "
                 "later changes are lost. To roll back, run:\n"
                 f"    {self._rollback_command()}")

@@ -67,19 +67,15 @@ class InPlaceSourceCheck(SourceCheck):
             self._report_unlisted_keys(account.name, str(failure))
 
     def report_new_user(self, name: str) -> None:
-        if self.is_migrated:
-            return  # The migrated cluster is back in normal use.
-        if self.allow_new_keys:
+        if not self.is_migrated and self.allow_new_keys:  # A migrated cluster is back in normal use.
             self.report.override("--allow-new-keys", f"The user {name} is not in the plan.")
-        else:
+        elif not self.is_migrated:
             super().report_new_user(name)
 
     def report_new_key(self, row: Row) -> None:
-        if self.is_migrated:
-            return
-        if self.allow_new_keys:
+        if not self.is_migrated and self.allow_new_keys:
             self.report.override("--allow-new-keys", "The source has keys that are not in the plan.")
-        else:
+        elif not self.is_migrated:
             super().report_new_key(row)
 
     def _report_unlisted_keys(self, username: str, reason: str) -> None:

@@ -17,6 +17,7 @@ FLAGS = ("encrypt", "decrypt", "sign", "verify", "wrap", "unwrap", "derive", "ex
          "wrap-with-trusted", "trusted", "destroyable", "modifiable")
 # The Boolean attributes that record a key's history. A clone keeps them, but an unwrapped copy can't.
 ORIGIN_FLAGS = ("local", "always-sensitive", "never-extractable")
+UNRELIABLE_FLAG = "never-extractable"  # AWS's example of "key replicate" shows it as true for an extractable key.
 # These values only protect a key from export or change, so a copy that has them still works for applications.
 STRICTER_VALUES = {"extractable": False, "wrap-with-trusted": True, "destroyable": False, "modifiable": False}
 # These attributes describe an RSA key pair as a whole, although only one of its two keys has them.

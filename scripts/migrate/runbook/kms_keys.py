@@ -6,6 +6,7 @@ create-key. A description or the other tags only identify a candidate, because a
 
 from __future__ import annotations
 
+import json
 import re
 import secrets
 import urllib.parse
@@ -17,7 +18,7 @@ from .keys import TAG, Key
 from .ledger import Ledger
 from .plan import Plan
 from .report import Report
-from .state import Progress, SavedKeys
+from .state import Progress, SavedKeys, digest
 from .text import listing, printable
 from .values import Json
 from .waiting import Waiter
@@ -25,6 +26,12 @@ from .waiting import Waiter
 CLUSTER_TAG, REFERENCE_TAG = "cloudhsm-cluster-id", "cloudhsm-key-reference"
 DESCRIPTION = re.compile(r"CloudHSM key (?P<reference>0x[0-9a-f]+) of (?P<cluster>\S+) \((?P<identity>[0-9a-f]+)\)")
 UNRELATED_KEYS = "other-kms-keys"  # A saved record of the KMS keys that this migration didn't create.
+FIRST_SEEN = "kms-first-seen"  # A saved record of when each of our KMS keys was created or recognized.
+VISIBLE_SECONDS = 600  # KMS is eventually consistent, so a new KMS key can be missing for several minutes.
+DELETION_SECONDS = 7 * 86400  # The shortest waiting period before KMS deletes a key.
+NOT_FOUND, DENIED = "NotFoundException", ("AccessDeniedException", "AccessDenied")
+DEFAULT_POLICY = """{"Statement": {"Effect": "Allow", "Action": "kms:*", "Resource": "*",
+                                   "Principal": {"AWS": "arn:%s:iam::%s:root"}}}"""
 LAST_KEY = "last-kms-key"  # A saved record of the newest KMS key. Only earlier releases write it.
 
 
@@ -52,6 +59,13 @@ def read_kms_key(response: Json) -> KmsKey:
                   has_imported_material=metadata["Origin"].text_or("EXTERNAL") == "EXTERNAL")
 
 
+def statements(policy: str) -> object:
+    """Returns a policy's statements without their names. A list of one item means the same as that item."""
+    return json.loads(policy, object_hook=lambda fields: {
+        name: value[0] if isinstance(value, list) and len(value) == 1 else value
+        for name, value in fields.items() if name != "Sid"}).get("Statement")
+
+
 def has_code(failure: Failure, *codes: str) -> bool:
     return isinstance(failure, AwsError) and failure.code in codes
 
@@ -68,6 +82,9 @@ class KmsKeys:
         self.deleted: dict[str, str] = {}  # By reference, our KMS keys that are deleted or scheduled for deletion.
         self._original_of: dict[str, str] = {}  # The source key's reference for each recognized KMS key ARN.
         self._token_holders: dict[str, list[KmsKey]] = {}  # By reference, the KMS keys that have its request's token.
+        if progress.is_rewound or "all" in ledger.repairs:  # A snapshot removes KMS keys without a waiting period.
+            progress.forget(FIRST_SEEN)
+        self._first_seen = {arn: int(time) for arn, time in map(str.split, progress.lines(FIRST_SEEN))}
         self._plan = plan
         self._aws = aws
         self._progress = progress
@@ -89,11 +106,55 @@ class KmsKeys:
     def add(self, reference: str, kms_key: KmsKey) -> None:
         """Records a key that this directory has created, and discards the token, which others can now copy."""
         self.by_reference[reference] = kms_key
+        if kms_key.arn not in self._first_seen:
+            self._first_seen[kms_key.arn] = self._waiter.now()
+            self._progress.append(FIRST_SEEN, f"{kms_key.arn} {self._first_seen[kms_key.arn]}")
         self.saved.save(reference, kms_key.arn)
         self._progress.forget(f"kms-request-{reference}")
 
     def describe(self, arn: str) -> KmsKey:
-        return read_kms_key(self._read("kms", "describe-key", "--key-id", arn))
+        return read_kms_key(self._read_key(arn, "describe-key"))
+
+    def _read_key(self, arn: str, operation: str, *options: str) -> Json:
+        """Waits for a new KMS key to become visible. Passes on NotFoundException only if it can mean a deletion."""
+        while True:
+            try:
+                return self._read("kms", operation, "--key-id", arn, *options)
+            except Failure as failure:
+                age = self._waiter.now() - self._first_seen.get(arn, 0) if has_code(failure, NOT_FOUND) else -1
+                if not 0 <= age < DELETION_SECONDS:
+                    raise
+            if age >= VISIBLE_SECONDS:
+                raise Failure("AWS KMS doesn't show the KMS key. That key existed less than 7 days ago, so it can't "
+                              "have been deleted yet. Wait a few minutes, and run the same command again.")
+            self._report.say(f"Waiting for AWS KMS to show the new KMS key {arn}.")
+            self._waiter.pause(60)
+
+    def check_policy(self, arn: str, sent: str, is_accepted: bool = False) -> None:
+        """Fails if someone has replaced the key policy. With is_accepted, the current policy becomes the reference.
+
+        AWS may reformat a policy, so the reference is the text that was read just after create-key. If a run stopped
+        before it could read that text, the policy must be equivalent to the one that was sent, or to the default.
+        """
+        record = f"kms-policy-read-{digest(arn)[:32]}"
+        if is_accepted:
+            self._progress.forget(record)
+        advice = f"Check that key's policy. To import the key under the current policy, pass --adopt {arn}."
+        try:
+            text = self._read_key(arn, "get-key-policy", "--policy-name", "default")["Policy"].text()
+        except Failure as failure:
+            if not has_code(failure, *DENIED):
+                raise
+            if self._progress.exists(record):
+                raise Failure(f"The runbook is no longer allowed to read the policy of {arn}. {advice}") from None
+            self._report.announce("Warning: The runbook isn't allowed to call kms:GetKeyPolicy, so it can't confirm "
+                                  "that the KMS keys have the key policy in the terms. Check their policies yourself.")
+            return
+        if self._progress.read(record) != digest(text):
+            expected = sent or DEFAULT_POLICY % (arn.split(":")[1], arn.split(":")[4])
+            if not is_accepted and statements(text) != statements(expected):
+                raise Failure(f"The KMS key {arn} doesn't have the key policy that it was created with. {advice}")
+            self._progress.save(record, digest(text))
 
     def original_of(self, kms_key: KmsKey) -> str:
         """Returns the reference of the source key that a KMS key was created for, or an empty string."""
@@ -136,11 +197,11 @@ class KmsKeys:
             kms_key = self.describe(arn)
             reference, is_own = (saved_reference, True) if saved_reference else self._identify(kms_key)
         except Failure as failure:
-            if has_code(failure, "AccessDeniedException", "AccessDenied") and not saved_reference:
+            if has_code(failure, *DENIED) and not saved_reference:
                 # A key policy can hide other people's keys.
                 self._report.note("The runbook isn't allowed to read the description or tags of these KMS keys. It "
                                   "assumed that they don't belong to this migration.", printable(arn))
-            elif not has_code(failure, "NotFoundException"):
+            elif not has_code(failure, NOT_FOUND):
                 raise Fatal(f"Can't read the KMS key {printable(arn)}, which an earlier run may have created. "
                             f"{failure} To avoid duplicates, no KMS keys were created.") from None
             elif saved_reference and not self._progress.is_rewound:

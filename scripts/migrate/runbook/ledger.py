@@ -11,7 +11,7 @@ import re
 from dataclasses import dataclass
 from typing import Callable, Sequence
 
-from .errors import Fatal, NotSent
+from .errors import Fatal
 from .keys import Key
 from .options import Options
 from .plan import Plan
@@ -108,10 +108,6 @@ class Ledger:
             record = self._finished[self._place(item), item] = Finished(self._fingerprint(item), new_reference, proof)
             self._progress.shared.append(self._progress.finished_record,
                                          f"{self._place(item)} {item} {record.fingerprint} {new_reference} {proof}")
-
-    def require_unfinished(self, item: str) -> None:
-        if self.finished(item):
-            raise NotSent(f"The runbook has already finished '{item}', and doesn't change it again.")
 
     def report_difference(self, item: str) -> None:
         self._report.fail("These items were migrated and verified, and have changed since. The runbook left them as "

@@ -23,11 +23,11 @@ from .guards import find_programs, guard_account, guard_real, guard_rehearsal
 from .host import Host
 from .keys import TAG
 from .options import HELP, HelpRequested, Options, read_options
-from .plan import Plan, read_plan
-from .report import STDERR, STDOUT, Report, write_line
+from .plan import Plan, advise_planning, read_plan
+from .report import STDERR, STDOUT, Level, Report, write_line
 from .route import BaseRoute, Setup
 from .signing import Signer
-from .state import locked
+from .state import digest, locked
 from .summary import Ending, is_complete, note_simulated_signatures, print_summary
 from .text import printable, shell_command
 from .waiting import Waiter
@@ -52,7 +52,7 @@ def main(launcher: str, arguments: Sequence[str]) -> int:
         write_line(STDERR, f"migrate.sh: {error} For help, pass --help.")
         return EXIT_USAGE
     report = Report(options.dry_run)
-    gate = Gate(report, options.dry_run)
+    gate, route = Gate(report, options.dry_run), None
     try:
         with contextlib.ExitStack() as resources, gate.handling_signals():
             route = prepare(Path(launcher), arguments, options, report, gate, resources)
@@ -68,6 +68,8 @@ def main(launcher: str, arguments: Sequence[str]) -> int:
             report.warn("This run has not changed any cluster.")
         status = (EXIT_INTERRUPTED if ending is Ending.INTERRUPTED else
                   EXIT_USAGE if isinstance(error, UsageError) else EXIT_INCOMPLETE)
+    if route and report.has_advised_planning:
+        report.say(advise_planning(route.plan))
     report.log(f"Exited with status {status}")
     return status
 
@@ -92,7 +94,7 @@ def prepare(launcher: Path, arguments: Sequence[str], options: Options, report: 
     """Reads the inputs, applies the guards, and takes the lock. Registers what must be released with resources."""
     scratch = Path(tempfile.mkdtemp(prefix=f"{TAG}."))
     resources.callback(shutil.rmtree, scratch, ignore_errors=True)
-    host = Host(scratch)
+    host = Host(scratch, options.command_timeout)
 
     source_passwords, destination_passwords = read_credentials(options, report)
     programs = find_programs(host, options.mode, report)
@@ -118,7 +120,8 @@ def prepare(launcher: Path, arguments: Sequence[str], options: Options, report: 
     signer = Signer(host, options.signing_keys, plan.source.cluster_id, options.approval_timeout)
     client = Client(host, programs, gate, waiter, signer)
     resources.callback(client.close_sessions)
-    return route_class(Setup(options, plan, source_passwords, destination_passwords, caller_arn, report, host,
+    code = digest(suffix=b"".join(path.read_bytes() for path in code_files(launcher).values() if path.is_file()))
+    return route_class(Setup(options, plan, source_passwords, destination_passwords, caller_arn, code, report, host,
                              programs, gate, aws, client, waiter, signer))
 
 
@@ -181,13 +184,25 @@ def run_preflight(route: BaseRoute) -> None:
             for sentence in route.aws_activity():
                 route.report.say(sentence)
         raise
-    route.judge_preflight()
     if route.options.preflight:
+        can_start = all(level is not Level.STOP for level, _ in route.report.pending_findings())
+        try:
+            route.judge_preflight()
+        finally:
+            if can_start:  # Warnings fail the preflight, but they are part of the terms, and can be approved.
+                route.review_terms()
         route.report.say("The preflight checks found no problems. Any checks that couldn't run are listed above. "
                          "Nothing was changed.")
-    else:
-        route.finish_preflight()
-        route.client.close_sessions()
+        return
+    route.judge_preflight()
+    route.finish_preflight()
+    try:
+        route.review_terms()
+    except Fatal:
+        route.gate.open(route.ledger)  # A trusted transport key of an earlier run must not wait for a new approval.
+        route.clean_up(has_finished=False)
+        raise
+    route.client.close_sessions()
 
 
 def report_leftovers(route: BaseRoute) -> None:
@@ -201,11 +216,9 @@ def report_leftovers(route: BaseRoute) -> None:
 
 def describe_start(route: BaseRoute) -> str:
     source, destination, region = route.source.id, route.destination_name(), route.plan.destination.region
-    if route.options.dry_run:
-        return f"Starting a dry run of the migration from {source} to {destination} in {region}."
-    if route.options.mode == "rehearsal":
-        return f"Starting a rehearsal of the migration from {source} to {destination} in {region}."
-    return f"Starting the real migration from {source} to {destination} in {region}."
+    run = ("a dry run of the migration" if route.options.dry_run else
+           "a rehearsal of the migration" if route.options.mode == "rehearsal" else "the real migration")
+    return f"Starting {run} from {source} to {destination} in {region}."
 
 
 def run_migration(route: BaseRoute) -> int:

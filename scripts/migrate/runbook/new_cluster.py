@@ -32,6 +32,7 @@ CREATION_COMMANDS = [
     "cloudhsmv2 create-cluster --hsm-type hsm2m.medium --subnet-ids ID --source-backup-id ID --mode FIPS "
     "--backup-retention-policy Type=DAYS,Value=7 --network-type IPV4 --tag-list Key=KEY,Value=VALUE",
     "cloudhsmv2 create-hsm --cluster-id ID --availability-zone ZONE --ip-address ADDRESS"]
+CLUSTER_ID = "cluster-id"  # A saved record, which identifies the cluster even if someone removes its tag.
 DEFAULT_QUOTAS = {"clusters": 4, "HSMs": 6}
 
 
@@ -101,18 +102,21 @@ class NewCluster:
         self._assumed_hsms = 0
         self._rivals: list[str] = []  # The clusters that other directories created for the same migration.
 
-    def _is_own(self, cluster: Description) -> bool:
+    def _is_own(self, cluster: Description, last_destination: str) -> bool:
         tag = dict(cluster.tags)[TAG]
         return (tag == self._tag or tag == self._progress.marker and self._progress.has_earlier_release
-                or cluster.id in self._options.adopted
-                or cluster.id == read_possibly_truncated(cluster_id_file(self._plan, self._options)).strip())
+                or cluster.id in (*self._options.adopted, last_destination))
 
     def find(self) -> None:
         """Looks for the cluster that an earlier run created, and sets the destination's ID if there is one."""
         clusters = [cluster for cluster in self._aws.list_clusters(self._cluster.region)
                     if not cluster.state.startswith("DELETE")]
         related = [cluster for cluster in clusters if dict(cluster.tags).get(TAG, "").startswith(self._progress.marker)]
-        own = [cluster for cluster in related if self._is_own(cluster)]
+        last = read_possibly_truncated(cluster_id_file(self._plan, self._options)).strip()
+        # Earlier releases saved the ID only in that file, which can also name the tagged cluster of another plan.
+        untagged = last in [cluster.id for cluster in clusters if TAG not in dict(cluster.tags)]
+        saved = self._progress.read(CLUSTER_ID) or (last if untagged and self._ledger.was_finished(CLUSTER) else "")
+        own = [each for each in clusters if each.id == saved or each in related and self._is_own(each, last)]
         if len(own) > 1:
             raise Failure(f"Several clusters were created for this migration: {listing(each.id for each in own)}. "
                           "Choose one with --destination-cluster-id.")
@@ -134,7 +138,7 @@ class NewCluster:
     def is_finished(self) -> bool:
         return self._cluster.description.is_ready and len(self._cluster.description.hsms) >= self.hsm_count
 
-    def _subnets(self) -> Sequence[str]:
+    def subnets(self) -> Sequence[str]:
         return (self._options.subnet_ids
                 or (self._plan.rehearsal_subnets if self._options.mode == "rehearsal" else ())
                 or (self._source.description.subnets if self._cluster.region == self._source.region else ()))
@@ -154,7 +158,7 @@ class NewCluster:
             self._report.finding(Level.STOP, f"Cluster {rival} was created for the same source, but not from this "
                                  "directory, so it may belong to someone else. To create a separate cluster, pass "
                                  f"--allow-duplicates. If that cluster is yours, pass --adopt {rival} to use it.")
-        if not self._cluster.id and not self._subnets():
+        if not self._cluster.id and not self.subnets():
             text = f"The new cluster will be in Region {region}. Specify its subnets with --subnet-ids."
             if not self._options.preflight:
                 raise UsageError(text)
@@ -170,7 +174,7 @@ class NewCluster:
     def create(self, backup_id: str = "", is_backup_usable: Precondition | None = None) -> None:
         planned = self._plan.destination
         self._report.say(f"Creating a cluster from backup {backup_id}." if backup_id else "Creating a cluster.")
-        options = ["--hsm-type", planned.hsm_type, "--subnet-ids", *self._subnets()]
+        options = ["--hsm-type", planned.hsm_type, "--subnet-ids", *self.subnets()]
         if backup_id:
             options += ["--source-backup-id", backup_id]
         if self._plan.backup_retention_days:
@@ -199,6 +203,7 @@ class NewCluster:
             self._report.say(f"Created {self._cluster.id} in {planned.region}.")
 
     def await_creation(self) -> None:
+        self._progress.save(CLUSTER_ID, self._cluster.id)
         record_cluster_id(self._cluster, self._plan, self._options)
         region = self._cluster.region
         location = (f"The migration would create a cluster in Region {region}." if self._cluster.is_assumed else

@@ -29,6 +29,9 @@ which must be in the same directory as migrate.sh.
   --preflight                     Check that the clusters match the plan, and exit without migrating.
   --dry-run                       Log in and check the clusters, and then print the migration commands without
                                   running them.
+  --approve DIGEST                Stop unless the terms of the migration have this digest. --preflight prints the terms
+                                  and their digest.
+  --new-terms                     Don't inherit the options that an earlier run saved with its terms.
   --allow-new-keys                Continue even if the source has keys or users that aren't in the plan.
   --skip-iam-check                Don't check the required permissions with the IAM policy simulator.
   --single-commands               Run each cloudhsm-cli command in a separate process instead of an interactive
@@ -38,6 +41,7 @@ which must be in the same directory as migrate.sh.
   --approval-timeout SECONDS      Wait this long for quorum approvals, typed input, or network access to the
                                   destination. The default is 1800 seconds. If you run a rehearsal without a terminal,
                                   the default is 30 seconds.
+  --command-timeout SECONDS       Wait this long for each command. The default is 180 seconds.
   --rsa-bits 2048|3072|4096       Set the size of the RSA transport keys. The default is 4096 bits for a real migration
                                   and 2048 bits for a rehearsal.
   --key-policy FILE               Create KMS keys with the key policy in FILE instead of the default key policy.
@@ -47,7 +51,7 @@ following options make exceptions. When one of them applies, the runbook prints 
   --repair ITEM,ITEM...           Migrate these finished items again, which restores what was deleted. An item is
                                   key:REFERENCE, user:NAME, cluster, or all.
   --adopt ID,ID...                Treat these resources as if this directory had created them. An ID is a cluster ID,
-                                  an HSM ID, a KMS key ARN, or the reference of a temporary key.
+                                  an HSM ID, a KMS key ARN, the reference of a temporary key, or user:NAME.
   --allow-duplicates              Create a separate cluster or KMS key even if another directory has created one.
 
 The following options override the safety checks of an in-place migration. The runbook logs each override.
@@ -77,12 +81,14 @@ failure or an interruption, run the same command again. The runbook resumes with
 IN_PLACE_OVERRIDES = ("--allow-connected-key-store", "--allow-missing-passwords", "--allow-rolled-back",
                       "--allow-warnings")
 FLAGS = ("--rehearsal", "--real", "--preflight", "--dry-run", "--allow-new-keys", "--skip-iam-check",
-         "--single-commands", "--allow-duplicates", *IN_PLACE_OVERRIDES)
+         "--single-commands", "--allow-duplicates", "--new-terms", *IN_PLACE_OVERRIDES)
 PATH_OPTIONS = ("--credentials", "--destination-credentials", "--signing-keys", "--ca-cert", "--ca-key",
                 "--key-policy")
 # The pattern of each other option's value, and the error message for a value that doesn't match it.
 VALUE_FORMATS = {
     "--approval-timeout": ("0|[1-9][0-9]{0,5}", "--approval-timeout requires a number of seconds."),
+    "--command-timeout": ("[1-9][0-9]{0,5}", "--command-timeout requires a positive number of seconds."),
+    "--approve": ("[0-9a-f]{32}", "--approve requires the 32-digit digest that --preflight prints."),
     "--rsa-bits": ("2048|3072|4096", "--rsa-bits requires 2048, 3072, or 4096."),
     "--hsms": ("[2-9]|1[0-9]|2[0-8]", "--hsms requires a number from 2 to 28. By default, the client can use a key "
                "only if at least two HSMs have it."),
@@ -92,8 +98,9 @@ VALUE_FORMATS = {
     "--subnet-ids": ("(subnet-[a-f0-9]+[, ]?)+", "--subnet-ids requires a comma-separated list of subnet IDs."),
     "--repair": (r"((all|cluster|key:0x[0-9a-f]+|user:[\w.~-]+)(,|$))+",
                  "--repair requires a comma-separated list of key:REFERENCE, user:NAME, cluster, or all."),
-    "--adopt": (r"(((cluster|hsm)-\w+|0x[0-9a-f]+|arn:[\w-]+:kms:[\w:/-]+)(,|$))+",
-                "--adopt requires a comma-separated list of cluster IDs, HSM IDs, KMS key ARNs, or key references."),
+    "--adopt": (r"(((cluster|hsm)-\w+|0x[0-9a-f]+|user:[\w.~-]+|arn:[\w-]+:kms:[\w:/-]+)(,|$))+",
+                "--adopt requires a comma-separated list of cluster IDs, HSM IDs, KMS key ARNs, key references, or "
+                "user:NAME."),
 }
 
 
@@ -125,6 +132,10 @@ class Options:
     repairs: tuple[str, ...]
     adopted: tuple[str, ...]
     allow_duplicates: bool
+    command_timeout: int
+    approve: str
+    new_terms: bool
+    exceptions: tuple[str, ...]  # Every option that overrides a check, for the terms.
 
     @property
     def is_read_only(self) -> bool:
@@ -160,10 +171,8 @@ def split_arguments(arguments: Sequence[str]) -> tuple[set[str], dict[str, str]]
 def choose_mode(flags: set[str]) -> str:
     if {"--rehearsal", "--real"} <= flags:
         raise UsageError("Specify only one of --rehearsal and --real.")
-    if "--rehearsal" in flags:
-        return "rehearsal"
-    if "--real" in flags:
-        return "real"
+    if flags & {"--rehearsal", "--real"}:
+        return "real" if "--real" in flags else "rehearsal"
     if "--preflight" in flags:
         return "rehearsal" if os.environ.get("LOCALHSM_RUN") else "real"
     raise UsageError("Specify --rehearsal or --real.")
@@ -180,8 +189,6 @@ def check_values(values: dict[str, str]) -> None:
     for name in "--ca-cert", "--ca-key", "--key-policy":
         if name in values and not os.access(values[name], os.R_OK):
             raise UsageError(f"Can't read the file that you passed to {name}.")
-    if "--ca-key" in values and "--ca-cert" not in values:
-        raise UsageError("--ca-key requires --ca-cert.")
     if "--destination-cluster-id" in values and values.keys() & {"--subnet-ids", "--backup-id", "--ca-key"}:
         raise UsageError("--destination-cluster-id can't be combined with --subnet-ids, --backup-id, or --ca-key.")
 
@@ -199,6 +206,9 @@ def read_options(arguments: Sequence[str]) -> Options:
     is_rehearsal = mode == "rehearsal"
     if is_rehearsal:
         paths.setdefault("--signing-keys", simulated_signing_keys())
+    repairs = re.findall("[^,]+", values.get("--repair", "").lower())
+    adopted = [name if name.startswith("arn:") else name.lower()
+               for name in re.findall("[^,]+", values.get("--adopt", ""))]
     return Options(
         mode=mode,
         preflight="--preflight" in flags,
@@ -219,6 +229,11 @@ def read_options(arguments: Sequence[str]) -> Options:
         ca_cert=paths.get("--ca-cert"),
         ca_key=paths.get("--ca-key"),
         key_policy=paths.get("--key-policy"),
-        repairs=tuple(re.findall("[^,]+", values.get("--repair", "").lower())),
-        adopted=tuple(re.findall("[^,]+", values.get("--adopt", ""))),
-        allow_duplicates="--allow-duplicates" in flags)
+        repairs=tuple(repairs),
+        adopted=tuple(adopted),
+        allow_duplicates="--allow-duplicates" in flags,
+        command_timeout=int(values.get("--command-timeout", 180)),  # cloudhsm-cli itself retries for 87 seconds.
+        approve=values.get("--approve", ""),
+        new_terms="--new-terms" in flags,
+        exceptions=tuple(sorted([*(flag for flag in flags if flag.startswith(("--allow-", "--skip-"))),
+                                 *(f"--repair {item}" for item in repairs), *(f"--adopt {name}" for name in adopted)])))

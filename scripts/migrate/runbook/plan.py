@@ -8,10 +8,10 @@ from pathlib import Path
 
 from .errors import Failure, Fatal
 from .keys import TAG, Key, key_from_plan
-from .text import quoted
+from .text import quoted, shell_command
 from .values import Json
 
-REPLAN = "Run the 'collect' script again, and then create a new plan with 'localhsm plan --inventory DIR'."
+REPLAN = "Run the 'collect' script again, and then create a new plan with 'localhsm plan'."
 NOT_MIGRATED = ("rotate", "stays", "undecided")  # The methods that leave a key or a user on the source.
 QUORUM_SERVICES = ("user", "quorum", "cluster")
 OWNERLESS_KEYS = "only an admin saw "  # How collect reports keys whose owners didn't list them.
@@ -30,6 +30,9 @@ class PlannedCluster:
     certificate_sha256: str
     is_twin: bool
     quorum_values: dict[str, int]
+
+    def __str__(self) -> str:
+        return f"{self.region}, {self.hsm_type}, {self.mode}"
 
 
 @dataclass(frozen=True)
@@ -77,7 +80,7 @@ class Plan:
     excluded_users: frozenset[str]
     keys: dict[str, PlannedKey]  # All keys of the source, by reference.
     keys_by_owner: dict[str, list[PlannedKey]]  # The owner is empty for keys that only an admin listed.
-    destination_users: frozenset[str]  # The users and keys that only the destination had.
+    destination_users: dict[str, str]  # The users, with their roles, and the keys that only the destination had.
     destination_keys: frozenset[str]
     rehearsal_subnets: tuple[str, ...]
     backup_retention_days: int
@@ -97,6 +100,21 @@ class Plan:
         """Returns true if the key has the label and ID of a temporary key from this or any other migration."""
         return (key.label.startswith(f"{TAG}-") and key.label[len(TAG) + 1:] in self.users
                 and bool(re.match("[0-9a-f]{32}", key.id)))
+
+
+def advise_planning(plan: Plan) -> str:
+    """Suggests a command that plans the same migration. The plan doesn't record --filter or the options for KMS."""
+    to = plan.destination
+    new = f"--to cluster --region {to.region} --hsm-type {to.hsm_type} --mode {to.mode}"
+    target = {"in-place": "--to cluster", "kms": f"--to kms --region {to.region}", "new-clone": new,
+              "new-cluster": f"{new} --unrelated"}.get(plan.kind, f"--destination-cluster-id {to.cluster_id}")
+    keys = [each.key.reference for each in plan.keys.values() if each.is_excluded]
+    users = sorted(plan.excluded_users)
+    words = ["--leave-key", *keys] * bool(keys) + ["--leave-user", *users] * bool(users)
+    return ("To keep this plan's destination and exclusions in a new plan, start from this command. Repeat any "
+            "--filter, --key-usage, or --hmac-hash option, and omit the keys and users that have been deleted:\n"
+            f"    localhsm plan --inventory DIR --source-cluster-id {plan.source.cluster_id} {target} "
+            + shell_command([*words, "--runbook", str(plan.path.parent)]))
 
 
 def name(value: Json, pattern: str = "[A-Za-z0-9_.~-]*") -> str:
@@ -196,7 +214,7 @@ def parse_plan(path: Path, root: Json) -> Plan:
                                  if user["waiver"].scalar() == "user"),
         keys=keys,
         keys_by_owner=keys_by_owner,
-        destination_users=frozenset(name(user["username"]).lower() for user in other_users),
+        destination_users={name(user["username"]).lower(): name(user["role"]) for user in other_users},
         destination_keys=frozenset(name(key["key-reference"]) for key in destination["other-keys"].array_or_empty()),
         rehearsal_subnets=tuple(map(name, destination["rehearsal-subnet-ids"].array_or_empty())),
         backup_retention_days=destination["backup-retention-days"].integer_or(0),

@@ -6,7 +6,7 @@ from typing import Callable
 
 from .accounts import Account
 from .errors import Failure
-from .keys import Key, differences, setting_differences
+from .keys import UNRELIABLE_FLAG, Key, differences, setting_differences
 from .text import listing
 from .waiting import Waiter
 
@@ -54,4 +54,5 @@ def copy_differences(original: Key, copy: Key) -> list[str]:
 
 def replica_differences(original: Key, replica: Key) -> str:
     """Names everything that differs between two keys that should be identical. Returns "" if nothing does."""
-    return listing(copy_differences(original, replica) + differences(original.origin, replica.origin))
+    origin = [name for name in differences(original.origin, replica.origin) if name != UNRELIABLE_FLAG]
+    return listing(copy_differences(original, replica) + origin)

@@ -17,7 +17,7 @@ from .replicas import await_synchronization, key_on_every_hsm, replica_differenc
 from .results import EQUAL_LISTS, LABEL_ONLY, PENDING, Results, Row
 from .source_checks import SourceCheck
 from .temporary import TemporaryKeys
-from .users import Users, user_options
+from .users import Users, require_same_users, user_options
 from .waiting import Waiter
 
 
@@ -94,6 +94,8 @@ class Replication:
     def _replicate(self, row: Row, on_source: Account, on_clone: Account, only_if: Precondition) -> None:
         if self.ledger.finished(only_if.item):
             return
+        key = self.source_check.plan.keys[row.reference].key
+        require_same_users([key.owner, *key.shared_users], self.destination, self.ledger)
         try:
             self._errors.pop(row.reference, None)
             on_source.change("key", "replicate", "--filter", f"key-reference={row.reference}",

@@ -41,6 +41,8 @@ class Report:
     def __init__(self, dry_run: bool) -> None:
         self.has_failed = False  # True if something other than a key has made the migration incomplete.
         self.log_path: Path | None = None
+        self.warnings: set[str] = set()  # For the terms: the first sentences of each warning and of its subject.
+        self.has_advised_planning = False  # True once a message has told the operator to run 'localhsm plan'.
         self._is_dry_run = dry_run  # A dry run prints messages as shell comments between the commands.
         self._log: int | None = None
         self._notes: dict[str, list[str]] = {}
@@ -64,6 +66,7 @@ class Report:
             return
 
     def log(self, text: str) -> None:
+        self.has_advised_planning |= "'localhsm plan" in text
         if self._log is None:
             return
         now = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
@@ -117,6 +120,8 @@ class Report:
 
     def finding(self, level: Level, text: str, subject: str = "") -> None:
         """Records a finding, once per run. Subjects of the same text are printed together."""
+        if level is Level.WARNING:  # The later sentences are advice and details, which can change between runs.
+            self.warnings.add(": ".join(part.partition(". ")[0].rstrip(".") for part in (text, subject) if part))
         if (level, text, subject) not in self._known_findings:
             self._known_findings.add((level, text, subject))
             self._findings.setdefault((level, text), []).extend([printable(subject)] if subject else [])

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import collections
 import csv
 import io
 import time
@@ -9,7 +10,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Callable, Sequence
 
-from .errors import Failure, Fatal
+from .errors import Failure, Fatal, NotSent
 from .files import read_possibly_truncated, write_durably
 from .ledger import Ledger, key_item
 from .options import Options
@@ -53,6 +54,7 @@ MATERIAL_NOT_COMPARED = ("The key material wasn't compared with the plan, becaus
                          "instead of your real keys.")
 
 CSV_HEADER = '"old-reference","new-reference","label","owner","route","result","proof","detail"\n'
+MAX_FAILED_EXPORTS = 3  # For each kind of key, until a key of that kind has been copied.
 PROGRESS_INTERVAL = 5  # Seconds between progress lines.
 
 
@@ -90,10 +92,14 @@ def as_text_cell(text: str) -> str:
 class Results:
     def __init__(self, plan: Plan, options: Options, report: Report, ledger: Ledger, state_directory: Path) -> None:
         self.path = plan.path.parent / f"result-{options.mode}.csv"
+        self.copies: list[Path] = []  # The files that keep this run's results after the next run replaces self.path.
         self.rows = {reference: first_row(plan, planned) for reference, planned in plan.keys.items() if planned.method}
         self.unplanned: dict[str, Row] = {}  # The source's keys that are newer than the plan.
         self.imported_earlier: set[str] = set()  # Keys that can't be migrated any more, but that KMS already has.
         self.keys_to_migrate = len(self.having(PENDING))
+        self._plan = plan
+        self._exported: dict[object, dict[str, Row]] = collections.defaultdict(dict)  # By kind and reference.
+        self._changed_copies: set[str] = set()  # The references of finished keys whose copies have changed.
         self._is_dry_run = options.dry_run
         self._report = report
         self._ledger = ledger
@@ -108,6 +114,26 @@ class Results:
     def add_unplanned(self, reference: str, label: str, owner: str) -> Row:
         self.unplanned[reference] = Row(reference, label, owner, "", LEFT, "not in the plan")
         return self.unplanned[reference]
+
+    # Limiting repeated failures
+
+    def _exports_like(self, row: Row) -> dict[str, Row]:
+        planned = self._plan.keys[row.reference]
+        return self._exported[planned.method, planned.key.key_type, planned.key.key_class, planned.kms_spec,
+                              planned.key.has("wrap-with-trusted"), planned.key.needs_approval]
+
+    def record_export(self, row: Row) -> None:
+        self._exports_like(row)[row.reference] = row
+
+    def check_export_limit(self, row: Row) -> None:
+        """Fails if the exports of similar keys were all in vain. Raises NotSent while their outcome is still open."""
+        similar = self._exports_like(row).values()
+        if len(similar) >= MAX_FAILED_EXPORTS and not any(
+                other.result == MIGRATED or other.result == PENDING and other.new_reference for other in similar):
+            error = NotSent if any(other.result == PENDING for other in similar) else Failure
+            raise error(f"The key wasn't exported, because {len(similar)} similar keys have failed, and none has "
+                        "succeeded. Fix the cause of those failures, or exclude those keys with 'localhsm plan "
+                        "--leave-key KEY'.")
 
     # Recording results
 
@@ -127,6 +153,7 @@ class Results:
     def fail_finished(self, row: Row, difference: str) -> None:
         """Records that the copy of a finished key has changed. Later runs don't undo that on their own."""
         self.fail(row, difference)
+        self._changed_copies.add(row.reference)
         self._ledger.report_difference(key_item(row.reference))
 
     def give_up(self, row: Row, reason: str) -> None:
@@ -180,14 +207,21 @@ class Results:
             return True
         return "old-reference" not in first_line and not CSV_HEADER.startswith(first_line)
 
+    def _cells(self, row: Row) -> list[str]:
+        """A run that can't check a finished key's copy keeps the proof of the run that did."""
+        is_unchecked = not row.new_reference and row.result != LEFT and row.reference not in self._changed_copies
+        known = is_unchecked and self._ledger.finished(key_item(row.reference)) or row
+        return [row.reference, known.new_reference, as_text_cell(row.label), as_text_cell(row.owner), row.method,
+                row.result, known.proof, as_text_cell(row.detail)]
+
     def write(self) -> None:
         if self._is_dry_run:
             return
         text = io.StringIO()
         csv.writer(text, quoting=csv.QUOTE_ALL, lineterminator="\n").writerows(
-            [row.reference, row.new_reference, as_text_cell(row.label), as_text_cell(row.owner), row.method, row.result,
-             row.proof, as_text_cell(row.detail)] for row in [*self.rows.values(), *self.unplanned.values()])
-        try:
-            write_durably(self.path, CSV_HEADER + text.getvalue(), self._draft)
-        except OSError as error:
-            raise Fatal(f"Can't write the results file {self.path}: {error.strerror}.") from None
+            map(self._cells, [*self.rows.values(), *self.unplanned.values()]))
+        for path in [self.path, *self.copies]:
+            try:
+                write_durably(path, CSV_HEADER + text.getvalue(), self._draft)
+            except OSError as error:
+                raise Fatal(f"Can't write the results file {path}: {error.strerror}.") from None

@@ -1,7 +1,7 @@
 """The steps that all migration methods share. The module of each method defines a subclass that is named Route.
 
-main.py calls the public steps in this order: check_options, preflight, judge_preflight, finish_preflight, begin,
-migrate, final_check, and clean_up. Only a subclass's migrate and clean_up change a cluster.
+main.py calls the public steps in this order: check_options, preflight, judge_preflight, finish_preflight,
+review_terms, begin, migrate, final_check, and clean_up. Only migrate and clean_up change a cluster.
 """
 
 from __future__ import annotations
@@ -34,8 +34,9 @@ from .report import STDERR, STDOUT, Level, Report
 from .results import EARLIER_RUN, MIGRATED, PENDING, Results, Row
 from .signing import Signer
 from .source_checks import SourceCheck
-from .state import Progress, RejectedPasswords
+from .state import Progress, RejectedPasswords, digest
 from .summary import describe_aws_activity
+from .terms import Lines, Terms, describe_plan
 from .text import listing
 from .usability import check_hsm_count, check_keys, check_services
 from .waiting import Waiter
@@ -53,6 +54,7 @@ class Setup:
     source_passwords: Passwords
     destination_passwords: Passwords
     caller_arn: str  # Empty in a rehearsal.
+    code_digest: str
     report: Report
     host: Host
     programs: Programs
@@ -81,19 +83,28 @@ class BaseRoute(abc.ABC):
         self.progress = Progress(self.plan, self.options, self.source.description.certificate)
         if self.options.mode == "rehearsal":
             notice_loaded_snapshot(self.progress, self.host, self.waiter.now())
+        separate = sorted(user[0] for user, password in setup.destination_passwords.items()
+                          if password != setup.source_passwords.get(user) and self.plan.kind not in ("kms", "in-place"))
+        self.terms = Terms(self.plan, self.options, self.progress, separate, self.host.scratch, self.report)
+        self.options = self.terms.options
         self.ledger = Ledger(self.plan, self.options, self.progress, self.report, self.destination_id,
                              self.source.find_key)
         self.results = Results(self.plan, self.options, self.report, self.ledger, self.progress.directory)
         self.source_check = SourceCheck(self.source, self.plan, self.results, self.client, self.report,
                                         self.options.allow_new_keys)
         self.inventory: FinalInventory | None = None  # Set when the final check begins.
-        self._caller_arn = setup.caller_arn
+        self._caller_arn, self._code_digest = setup.caller_arn, setup.code_digest
+        self._plan_text = self.plan.path.read_bytes()
 
     # What each migration method must provide
 
     @abc.abstractmethod
     def destination_name(self) -> str:
         """Names the destination for messages, as in "from cluster-abc to DESTINATION"."""
+
+    @abc.abstractmethod
+    def own_terms(self) -> Lines:
+        """Returns the lines of the terms that describe the destination."""
 
     @abc.abstractmethod
     def aws_commands(self) -> list[str]:
@@ -242,11 +253,26 @@ class BaseRoute(abc.ABC):
     def finish_preflight(self) -> None:
         """Runs the checks that require a change to this host. It is skipped with --preflight."""
 
+    def review_terms(self) -> None:
+        """Can be called again when more is known. Raises Fatal if --approve doesn't cover the terms."""
+        carries_all_keys = self.plan.kind in ("in-place", "new-clone") and not self.options.destination_cluster_id
+        self.terms.review([
+            ("Account", self._caller_arn.split(":")[4] if self._caller_arn else "none, because this is a rehearsal"),
+            ("Source", f"{self.source.title} in {self.plan.source}"), *self.own_terms(),
+            *describe_plan(self.plan, carries_all_keys),
+            *(("Override", option) for option in self.options.exceptions),
+            *(("Warning", warning) for warning in sorted(self.report.warnings)),
+            ("Plan", f"SHA-256 {digest(suffix=self._plan_text)}"), ("Code", f"SHA-256 {self._code_digest}")])
+
     # The migration
 
     def begin(self) -> None:
         """Runs before the first change, and before the results file of the previous run is replaced."""
+        self.terms.save()  # First, because a directory with progress and no terms looks like an earlier release's.
         self.progress.begin()
+        if self.report.log_path:  # The next run replaces the results file, and the next plan replaces plan.json.
+            self.report.log_path.with_suffix(".json").write_bytes(self._plan_text)
+            self.results.copies.append(self.report.log_path.with_suffix(".csv"))
 
     def for_each_owner(self, methods: Collection[str], migrate_keys: Callable[[str, Sequence[Row]], None]) -> None:
         """Calls migrate_keys with each owner's pending keys. If it fails, so do the keys that are still pending."""
@@ -283,6 +309,7 @@ class BaseRoute(abc.ABC):
         self.client.close_sessions()
         self.inventory = FinalInventory(self.directory / f"lists-{self.options.mode}", self.directory / "collect",
                                         self.host, self.signer, self.report, self.source_check.can_skip_user)
+        self.results.copies.append(self.directory / f"result-{self.inventory.directory.name}.csv")  # For verify.
         self.report.say(f"Saving the final inventory of users and keys in {self.inventory.directory}.")
         for cluster in self.clusters():
             self.inventory.save(cluster, self.collect_options(), needs_key_store_keys=self.keeps_references)

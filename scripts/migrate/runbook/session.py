@@ -12,7 +12,7 @@ from typing import Iterator, Sequence
 
 from .answers import read_response
 from .errors import Failure, NoResponse, Silence
-from .host import TIME_LIMIT, Dialog
+from .host import Dialog
 from .values import Json
 
 
@@ -27,16 +27,17 @@ def is_quotable(*words: str) -> bool:
 
 
 class Session:
-    def __init__(self, dialog: Dialog, supports_quotes: bool) -> None:
+    def __init__(self, dialog: Dialog, supports_quotes: bool, time_limit: int) -> None:
         self.is_open = True
         self.remarks: list[str] = []  # The lines that the client printed in addition to its last response.
         self._dialog = dialog
         self._supports_quotes = supports_quotes
+        self._time_limit = time_limit
         self._lines: collections.deque[str] = collections.deque()
         self._partial_line = b""
         self._sent_password = False
 
-    def ask(self, words: Sequence[str], seconds: float = TIME_LIMIT) -> Json:
+    def ask(self, words: Sequence[str], seconds: float | None = None) -> Json:
         self.send(words)
         return self.receive(seconds)
 
@@ -55,10 +56,10 @@ class Session:
             self.close()
             raise Silence("The cloudhsm-cli session ended unexpectedly.") from None
 
-    def receive(self, seconds: float = TIME_LIMIT) -> Json:
+    def receive(self, seconds: float | None = None) -> Json:
         self.remarks = []
         try:
-            return read_response(self._read_lines(seconds), self.remarks)
+            return read_response(self._read_lines(seconds or self._time_limit), self.remarks)
         except NoResponse as failure:
             # The response might still arrive, and would be mistaken for the response to the next command.
             self.close(seconds=0.1)

@@ -14,7 +14,7 @@ from .cluster_checks import (FOREIGN_TEMPORARY_KEYS, check_admins, check_agreeme
                              report_login_problem)
 from .connection import CRYPTO_USER, KMS_USER
 from .errors import Failure
-from .keys import INCONSISTENT, TAG, Key, differences, stricter_settings
+from .keys import INCONSISTENT, TAG, UNRELIABLE_FLAG, Key, differences, stricter_settings
 from .plan import REPLAN, Plan, PlannedKey
 from .report import Level, Report
 from .results import Results, Row
@@ -198,9 +198,9 @@ class SourceCheck:
             self._found_new_key(key.reference, key.label, account.name)
             return
         expected = planned.key
-        accepted = stricter_settings(expected, key) if self.accepts_stricter() else []
-        changed = [name for name in differences(expected.settings, key.settings) if name not in accepted]
-        changed += differences(expected.origin, key.origin)
+        accepted = [*stricter_settings(expected, key), UNRELIABLE_FLAG] if self.accepts_stricter() else []
+        changed = [name for name in differences(expected.settings, key.settings)
+                   + differences(expected.origin, key.origin) if name not in accepted]
         changed += ["type"] if expected.key_type and not expected.has_same_type(key) else []
         changed += ["label"] if expected.label != key.label else []
         changed += ["key material"] if self.compares_material and expected.has_other_material(key) else []

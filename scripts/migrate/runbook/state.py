@@ -19,7 +19,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Iterator
 
-from .errors import Fatal
+from .errors import Failure, Fatal
 from .files import flush, make_directory, read_possibly_truncated, remove, write_durably
 from .host import Host, sleep
 from .options import Options
@@ -30,6 +30,14 @@ LOCK_WAIT_SECONDS = 2.5  # The last commands of a killed run may still be finish
 
 def digest(*fields: str, suffix: bytes = b"") -> str:
     return hashlib.sha256(os.fsencode("".join(f"{field}\n" for field in fields)) + suffix).hexdigest()
+
+
+def pem_fingerprint(text: str) -> str:
+    """Returns the SHA-256 digest of a PEM item's DER encoding."""
+    try:
+        return digest(suffix=base64.b64decode(text.split("-----")[2]))
+    except (ValueError, IndexError):
+        raise Failure("A public key or certificate isn't in PEM format.") from None
 
 
 def encode_certificate(certificate: str) -> str:

@@ -53,14 +53,12 @@ def is_complete(ending: Ending, results: Results, report: Report, dry_run: bool)
 
 
 def headline(ending: Ending, results: Results, report: Report, dry_run: bool) -> str:
+    run = "Dry run" if dry_run else "Migration"
     if ending is Ending.INTERRUPTED:
-        result = "Dry run interrupted by a signal." if dry_run else "Migration interrupted by a signal."
-        return f"{result} To continue, run the same command again."
+        return f"{run} interrupted by a signal. To continue, run the same command again."
     if ending is Ending.STOPPED:
-        result = ("Dry run stopped because of the error above." if dry_run else
-                  "Migration stopped because of the error above.")
-        return (f"{result} If the error message has instructions, follow them. Otherwise, fix the cause and run the "
-                "same command again.")
+        return (f"{run} stopped because of the error above. If the error message has instructions, follow them. "
+                "Otherwise, fix the cause and run the same command again.")
     if dry_run:
         return "Dry run finished."
     if is_complete(ending, results, report, dry_run):
@@ -79,17 +77,10 @@ def describe_counts(counts: KeyCounts) -> str:
     total, left = sum(counts.outcomes.values()), counts.only_on_source
     if total == 0:
         return "The plan has no keys to migrate."
-    if total == 1:
-        text = (f"{counts.migrated} of 1 key was migrated." if left == 0 else
-                f"{counts.migrated} of 1 key was migrated, and 1 exists only on the source.")
-    elif counts.migrated == 1:
-        text = (f"1 of {total} keys was migrated." if left == 0 else
-                f"1 of {total} keys was migrated, and 1 exists only on the source." if left == 1 else
-                f"1 of {total} keys was migrated, and {left} exist only on the source.")
-    else:
-        text = (f"{counts.migrated} of {total} keys were migrated." if left == 0 else
-                f"{counts.migrated} of {total} keys were migrated, and 1 exists only on the source." if left == 1 else
-                f"{counts.migrated} of {total} keys were migrated, and {left} exist only on the source.")
+    verb = "was" if 1 in (total, counts.migrated) else "were"
+    migrated = f"{counts.migrated} of {plural(total, 'key')} {verb} migrated"
+    text = (f"{migrated}." if left == 0 else f"{migrated}, and 1 exists only on the source." if left == 1 else
+            f"{migrated}, and {left} exist only on the source.")
     return " ".join([text, *(outcome.value[counts.outcomes[outcome] != 1] % counts.outcomes[outcome]
                              for outcome in Outcome if counts.outcomes[outcome])])
 

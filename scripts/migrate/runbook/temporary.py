@@ -6,9 +6,7 @@ deleted only after a fresh list has shown both, and only while every HSM is reac
 
 from __future__ import annotations
 
-import base64
 import contextlib
-import hashlib
 import itertools
 import secrets
 from dataclasses import dataclass, field
@@ -18,11 +16,12 @@ from typing import Sequence
 from .answers import created_key
 from .cluster import Cluster
 from .errors import Failure, PermanentFailure
+from .files import read_possibly_truncated
 from .gate import Precondition
 from .keys import INCONSISTENT, TAG, Key
 from .ledger import Ledger
 from .report import Report
-from .state import Progress
+from .state import Progress, pem_fingerprint
 from .waiting import HSM_ATTEMPTS, Waiter
 
 
@@ -38,13 +37,6 @@ class TemporaryKey:
     @property
     def filter(self) -> str:
         return f"key-reference={self.reference}"
-
-
-def pem_fingerprint(path: Path) -> str:
-    try:
-        return hashlib.sha256(base64.b64decode(path.read_text().split("-----")[2])).hexdigest()
-    except (OSError, ValueError, IndexError):
-        raise Failure(f"Can't read the public wrapping key in {path}.") from None
 
 
 class TemporaryKeys:
@@ -122,7 +114,7 @@ class TemporaryKeys:
 
     def import_wrapping_key(self, cluster: Cluster, owner: str, pem: Path) -> TemporaryKey:
         """Imports the destination's public RSA key, and logs its fingerprint for auditors."""
-        fingerprint = "FINGERPRINT" if self._is_dry_run else pem_fingerprint(pem)
+        fingerprint = "FINGERPRINT" if self._is_dry_run else pem_fingerprint(read_possibly_truncated(pem))
         self._report.log(f"The runbook is importing a transport key for user {owner} into the {cluster.side} "
                          f"cluster. Its fingerprint is SHA-256 {fingerprint}")
         key = self.create(cluster, owner, ["key", "import", "pem", "--path", str(pem), "--key-type-class", "rsa-public",

@@ -38,6 +38,7 @@ from .plan import PlannedKey
 from .replication import CloneUsers, Replication, verify_replica
 from .report import Level
 from .route import Setup
+from .terms import Lines
 
 REPLICATION_METHODS = ("restore", "replicate")
 
@@ -83,6 +84,13 @@ class Route(ClusterRoute):
 
     def destination_name(self) -> str:
         return self.destination.id or "a new clone"
+
+    def own_terms(self) -> Lines:
+        yield from super().own_terms()
+        if self.options.backup_id:
+            yield "Backup", f"{self.options.backup_id}, which also restores users and keys that were deleted since"
+        elif self.creates_cluster and not self.destination.id:
+            yield "Backup", "a new one, for which the runbook adds an HSM to the source and deletes it"
 
     def leftovers(self) -> list[str]:
         hsm_id = self.backups.find_extra_hsm()
@@ -152,8 +160,6 @@ class Route(ClusterRoute):
         has_old_backup = bool(self.options.backup_id or self.destination.id)
         if self.creates_cluster:
             self._provide_cluster()
-        else:
-            self.use_existing_cluster()
         if self.destination.is_assumed:
             self.report.say("Replicate any users and keys that are in the plan but missing from the clone.")
             return

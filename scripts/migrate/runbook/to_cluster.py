@@ -22,7 +22,7 @@ It doesn't change or delete any existing user or key on the source.
 from __future__ import annotations
 
 from .activation import (ACTIVATION_COMMANDS, FIRST_ADMIN, CertificateAuthority, activate, choose_first_password,
-                         initialize)
+                         initialize, is_initialized)
 from .between_clusters import TRANSFER_METHODS, ClusterRoute
 from .connection import ADMIN
 from .ledger import CLUSTER
@@ -43,7 +43,10 @@ class Route(ClusterRoute):
 
     def check_new_cluster(self) -> None:
         self.new_cluster.check(self.quotas, hsms_to_be_deleted=0)
-        self.authority.check_given_files()
+        if self.options.ca_key or not is_initialized(self.destination):  # Afterward, the key belongs in a safe.
+            self.authority.check_given_files()
+        self.client_setup.has_own_ca = not self.options.ca_cert and (self.authority.certificate.exists()
+                                                                     or not is_initialized(self.destination))
         self.destination_check.check_users_can_be_added(except_user=FIRST_ADMIN)
 
     def check_planned_work(self) -> None:
@@ -55,8 +58,6 @@ class Route(ClusterRoute):
         self.remove_temporary_keys()  # A killed run may have left some.
         if self.creates_cluster:
             self._provide_cluster()
-        else:
-            self.use_existing_cluster()
         if self.destination.is_assumed:
             self._assume_existing_users()
         self.provide_users()

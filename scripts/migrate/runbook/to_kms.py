@@ -26,6 +26,7 @@ from __future__ import annotations
 
 import contextlib
 import dataclasses
+import json
 import re
 import textwrap
 from typing import Collection, Sequence
@@ -43,6 +44,7 @@ from .results import EARLIER_RUN, EARLIER_SECOND_IMPORT, MIGRATED, PENDING, PUBL
 from .route import Setup
 from .state import SavedKeys, digest
 from .temporary import TemporaryKey
+from .terms import Lines
 from .values import Json
 from .wrapping import OAEP, check_wrappable, describe_transport_key
 
@@ -75,6 +77,16 @@ class Route(CopyingRoute):
     def destination_id(self) -> str:
         return f"kms-{self._region}"
 
+    def own_terms(self) -> Lines:
+        yield "Destination", f"AWS KMS in {self._region}"
+        if not self._policy:
+            yield "Key policy", "the default, which lets the account's IAM policies give anyone full access to the keys"
+            return
+        yield "Key policy", f"SHA-256 {digest(suffix=self.terms.kept['key_policy'].encode())}"
+        statements = json.loads(self._policy)["Statement"]
+        for statement in statements if isinstance(statements, list) else [statements]:
+            yield "Key policy", json.dumps(statement)
+
     def saved_keys(self) -> SavedKeys:
         return self._kms_keys.saved
 
@@ -95,18 +107,24 @@ class Route(CopyingRoute):
                 "kms import-key-material --key-id ID --encrypted-key-material DATA --import-token DATA "
                 "--expiration-model KEY_MATERIAL_EXPIRES --valid-to 2030-01-01T00:00:00Z",
                 "kms get-public-key --key-id ID",
+                "kms get-key-policy --key-id ID --policy-name default",
                 "kms list-resource-tags --key-id ID"]
 
     def check_planned_work(self) -> None:
         super().check_planned_work()
         try:
-            if self.options.key_policy:
-                policy = Json.load(self.options.key_policy)
+            if self.terms.kept["key_policy"]:
+                policy = Json.parse(self.terms.kept["key_policy"], "The file")
                 if not policy["Statement"].is_set:
                     raise Failure("The policy has no 'Statement' element.")
                 self._policy = re.sub(r"\n *", "", policy.dump())
         except Failure as failure:
             self.report.finding(Level.STOP, f"Can't use the key policy that you passed to --key-policy. {failure}")
+        if self.terms.are_unknown and any(self.progress.read(record.name) not in (None, digest(self._policy))
+                                          for record in self.progress.directory.glob("kms-policy-0x*")):
+            self.report.finding(Level.STOP, "An earlier release started this migration with another key policy. Pass "
+                                "the same --key-policy as before, or none if that run had none. To use another policy "
+                                "for the remaining keys, pass --new-terms.")
 
     def check_permissions(self) -> None:
         check_read_permission(self.aws, self._region, ["kms", "list-keys", "--max-items", "1"], "kms:ListKeys",
@@ -184,7 +202,7 @@ class Route(CopyingRoute):
         if kms_key and not self.ledger.owns(kms_key.arn):
             if self.options.allow_duplicates:
                 kms_key = None
-            elif kms_key.state != "Enabled" or key.key_class == "secret-key" or self.options.key_policy:
+            elif kms_key.state != "Enabled" or key.key_class == "secret-key" or self._policy:
                 # Verifying the key would need an import, or the operator expects a policy that it may not have.
                 raise Failure(f"The description or tags of KMS key {kms_key.arn} name this key, but this directory "
                               "didn't create that KMS key. If it is yours, check its key policy, and pass --adopt "
@@ -198,6 +216,8 @@ class Route(CopyingRoute):
             raise Failure(f"An earlier run created the KMS key {deleted} for this key, but that KMS key is scheduled "
                           "for deletion or no longer exists. Someone may have revoked it on purpose. To import the key "
                           f"into a new KMS key, pass --repair {item}.")
+        self.results.check_export_limit(row)
+        accepts_policy = not kms_key or kms_key.arn in self.options.adopted
         kms_key = kms_key or self._create_kms_key(key)
         row.new_reference = kms_key.arn
         if kms_key.state == "PendingImport" and kms_key.arn in self._imported and item not in self.options.repairs:
@@ -205,19 +225,22 @@ class Route(CopyingRoute):
             return
         if self.ledger.owns(kms_key.arn):
             self._kms_keys.add(key.reference, kms_key)
+        self.results.record_export(row)
         try:
-            row.proof = self._verify(key, self._provide_material(key, kms_key))
+            row.proof = self._verify(key, self._provide_material(key, kms_key, accepts_policy))
         except Failure as failure:
             self.results.fail(row, str(failure))
         else:
             self._succeed(row)
 
-    def _provide_material(self, key: Key, kms_key: KmsKey) -> KmsKey:
+    def _provide_material(self, key: Key, kms_key: KmsKey, accepts_policy: bool) -> KmsKey:
         if kms_key.state not in ("Enabled", "PendingImport"):
             raise Failure(f"The destination KMS key {kms_key.arn} is in the {kms_key.state} state. Enable that key, "
                           "and run the same command again.")
         if kms_key.state == "PendingImport":
             try:
+                if kms_key.arn != NEW_KEY_ARN:
+                    self._kms_keys.check_policy(kms_key.arn, self._policy, accepts_policy)
                 self._import_material(key, kms_key)
             except (Failure, Interrupted):
                 with contextlib.suppress(Failure):  # The import may have succeeded although its response was lost.
@@ -256,6 +279,8 @@ class Route(CopyingRoute):
 
     def _change_kms(self, key: Key, kms_key: KmsKey, *words: str) -> Json | None:
         def holds() -> bool:
+            if words[1] == "import-key-material" and kms_key.state == "PendingImport":
+                self._kms_keys.check_policy(kms_key.arn, self._policy)
             current = self._kms_keys.describe(kms_key.arn)
             return (current.state, current.valid_to) == (kms_key.state, kms_key.valid_to)
 
@@ -279,7 +304,7 @@ class Route(CopyingRoute):
             token.write_bytes(parameters["ImportToken"].binary())
             pem.write_text("\n".join(["-----BEGIN PUBLIC KEY-----", *textwrap.wrap(parameters["PublicKey"].text(), 64),
                                       "-----END PUBLIC KEY-----", ""]))
-        data = self._wrap(key, self.temporary.import_wrapping_key(self.source, key.owner, pem),
+        data = self._wrap(key, kms_key, self.temporary.import_wrapping_key(self.source, key.owner, pem),
                           "rsa-oaep" if is_secret else "rsa-aes")
         wrapped.write_bytes(Json(data, "The response from cloudhsm-cli", "the wrapped key").binary())
         expiration = (["KEY_MATERIAL_EXPIRES", "--valid-to", kms_key.valid_to] if kms_key.valid_to else
@@ -288,11 +313,15 @@ class Route(CopyingRoute):
                          "--encrypted-key-material", f"fileb://{wrapped}", "--import-token", f"fileb://{token}",
                          "--expiration-model", *expiration)
 
-    def _wrap(self, key: Key, wrapping_key: TemporaryKey, mechanism: str) -> str:
+    def _wrap(self, key: Key, kms_key: KmsKey, wrapping_key: TemporaryKey, mechanism: str) -> str:
         """Wraps the key, and deletes the wrapping key right away. After a signal, clean_up deletes it instead."""
+        details = [*describe_transport_key(wrapping_key, f"AWS KMS in {self._region}"),
+                   "Check that the KMS key's account and key policy are those in the approved terms: aws kms "
+                   f"get-key-policy --policy-name default --region {self._region} --key-id {kms_key.arn}",
+                   "Check that CloudTrail shows the requester's GetParametersForImport call for that KMS key. AWS KMS "
+                   "returns each wrapping key only once, so only the runbook has seen that this one came from KMS."]
         try:
-            data = self.wrapper.wrap(key, key, wrapping_key, [mechanism, *OAEP],
-                                     describe_transport_key(wrapping_key, f"AWS KMS in {self._region}"))
+            data = self.wrapper.wrap(key, key, wrapping_key, [mechanism, *OAEP], details)
         except Failure:
             self.temporary.try_to_remove(self.source, key.owner)
             raise

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import collections
 import dataclasses
 from typing import Sequence
 
@@ -21,6 +22,7 @@ from .state import SavedKeys
 from .temporary import TemporaryKeys
 from .text import listing
 from .transport import Transport
+from .users import require_same_users
 from .waiting import BACKOFF_SECONDS, Waiter
 from .wrapping import Wrapper
 
@@ -78,6 +80,7 @@ class Transfer:
                                       self.results)
         self._import_commands: dict[str, list[str]] = {}  # Kept for a retry, which then needs no new approval.
         self._errors: dict[str, Failure] = {}  # The changes that failed, but may have taken effect, by reference.
+        self._label_counts: collections.Counter[str] = collections.Counter()  # The destination's known keys.
 
     def migrate(self) -> None:
         self._account.check_login()
@@ -135,6 +138,7 @@ class Transfer:
                 raise Failure(f"The key is shared with user {name}, who is missing from one or more HSMs of the "
                               "destination. The runbook needs that user's password to create the user. Add a working "
                               "password to the credentials file, and run the same command again.")
+        require_same_users(self._original(row).shared_users, self.destination, self.ledger)
 
     # Copying
 
@@ -168,7 +172,13 @@ class Transfer:
         if original.has("trusted"):
             self.destination.admin()
         if row.reference not in self._import_commands:
+            try:
+                self.results.check_export_limit(row)
+            except NotSent as failure:
+                self._errors[row.reference] = failure  # The next attempt knows whether the similar keys have failed.
+                return
             self._import_commands[row.reference] = self.transport.export(original) + creation_options(original)
+            self.results.record_export(row)
         try:
             response = self._account.change(*self._import_commands[row.reference], retry=False,
                                             only_if=self._has_no_new_namesake(original))
@@ -177,6 +187,7 @@ class Transfer:
             self._errors[row.reference] = failure
             return
         del self._import_commands[row.reference]
+        self._label_counts[original.label] += 1
         self.saved.save(row.reference, row.new_reference)
         if self.dry_run:
             self._assume_copy(row, original)
@@ -184,8 +195,14 @@ class Transfer:
     def _has_no_new_namesake(self, original: Key) -> Precondition:
         """A key that has appeared since the last list might be a copy that someone else has created."""
         def holds() -> bool:
-            return all(reference in self._account.keys or self.ledger.owns(reference)
-                       for reference in self._account.find_keys(f"attr.label={original.label}"))
+            # Many keys can share a label, so they are read only if their number is unexpected.
+            count = self._account.count_keys(f"attr.label={original.label}")
+            if count != self._label_counts[original.label] and not all(
+                    reference in self._account.keys or self.ledger.owns(reference)
+                    for reference in self._account.find_keys(f"attr.label={original.label}")):
+                return False
+            self._label_counts[original.label] = count
+            return True
 
         return Precondition(key_item(original.reference),
                             f"Nobody else has added a key with the label of key {original} to the destination.", holds)
@@ -229,11 +246,6 @@ class Transfer:
 
     # The final attributes
 
-    def _check_before_locking(self, row: Row) -> None:
-        """Fails a copy that has the wrong attributes while its owner can still correct or delete it."""
-        copy = key_on_every_hsm(self._account, row.new_reference)
-        self._require_same_settings(row, with_final_attributes(self._original(row), copy))
-
     def _set_final_attribute(self, flag: str, value: bool) -> None:
         """Repeats the change until every HSM shows it, because nothing can be changed after modifiable=false."""
         def find_pending() -> list[Row]:
@@ -261,8 +273,9 @@ class Transfer:
                 and (row.new_reference not in copies or copies[row.new_reference].settings[flag] is not value)]
 
     def _set_flag(self, row: Row, flag: str, value: bool) -> None:
-        self._check_before_locking(row)  # Repairing one conflict between the HSMs can reveal another.
         copy, error = key_on_every_hsm(self._account, row.new_reference), self._errors.pop(row.reference, None)
+        # The owner can still correct or delete a wrong copy. Repairing one conflict can also reveal another.
+        self._require_same_settings(row, with_final_attributes(self._original(row), copy))
         if error and copy.settings[flag] != INCONSISTENT:  # Every HSM rejected the last attempt.
             raise Failure(f"Can't set the '{flag}' attribute on the migrated key {copy.reference}. {error}")
         words = ["key", "set-attribute", "--filter", copy.filter, "--name", flag, "--value", str(value).lower()]

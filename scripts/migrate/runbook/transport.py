@@ -13,7 +13,7 @@ from typing import Callable, Generic, TypeVar
 
 from .cluster import Cluster
 from .errors import Failure
-from .keys import Key
+from .keys import TAG, Key
 from .ledger import key_item
 from .temporary import TemporaryKey, TemporaryKeys
 from .wrapping import OAEP, Wrapper, check_wrappable, describe_transport_key, wrapped_data
@@ -87,8 +87,9 @@ class Transport:
         return {self._source: original, self._destination: copy}
 
     def _describe_transport_key(self, role: str) -> list[str]:
-        return describe_transport_key(self._transport_keys.get()[self._source],
-                                      f"{self._destination.title} in {self._destination.region}", role)
+        return [*describe_transport_key(self._transport_keys.get()[self._source],
+                                        f"{self._destination.title} in {self._destination.region}", role),
+                f"The public key {TAG}-{self._owner} on the destination must have the same fingerprint."]
 
     def witness(self, cluster: Cluster, key: Key, original: Key) -> str:
         """Wraps a secret key of either cluster with the witness key. The result is cached to save approvals."""

@@ -10,7 +10,7 @@ from typing import Iterable, Mapping
 from .cluster import Cluster
 from .connection import ADMIN, CRYPTO_USER
 from .errors import Failure
-from .keys import Key, stricter_settings
+from .keys import UNRELIABLE_FLAG, Key, differences, stricter_settings
 from .plan import QUORUM_SERVICES, Plan
 from .report import Report
 from .results import MIGRATED, Results
@@ -59,14 +59,18 @@ def check_keys(destination: Cluster, copies: Mapping[str, Key], carried: Iterabl
         return describe_shortage(destination, (copy.owner, *copy.shared_users), CRYPTO_USER, copy.highest_quorum)
 
     for row in results.having(MIGRATED):
-        copy = copies.get(row.new_reference)
+        planned, copy = plan.keys[row.reference].key, copies.get(row.new_reference)
         if not copy:
             continue
-        stricter = stricter_settings(plan.keys[row.reference].key, copy)
+        stricter = stricter_settings(planned, copy)
         if stricter:
             report.note("These keys allow fewer operations on the destination than on the source. Make sure that your "
                         "applications don't need the operations that are no longer allowed.",
                         f"{copy} ({listing(stricter)})")
+        if row.method in ("restore", "replicate", "in-place") and UNRELIABLE_FLAG in differences(planned.origin,
+                                                                                                 copy.origin):
+            report.note("The 'never-extractable' attribute of these keys differs from the original's. No user can "
+                        "change that attribute, so no action is required.", str(copy))
         if shortage_of(copy):
             results.fail(row, f"The key is unusable on the destination. {shortage_of(copy)}")
             report.fail(UNUSABLE_KEYS, f"{row}: {shortage_of(copy)}")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import dataclasses
 import re
 from pathlib import Path
@@ -16,12 +17,13 @@ from .errors import Failure
 from .gate import Precondition
 from .ledger import Ledger
 from .password_commands import PasswordCommands
-from .plan import Plan, PlannedUser
+from .plan import NOT_MIGRATED, Plan, PlannedUser
 from .report import Report
 from .session import is_plain
 from .signing import Signer
-from .state import Progress
+from .state import Progress, pem_fingerprint
 from .terminal import has_terminal
+from .terms import Lines
 from .text import shell_command
 from .waiting import Waiter
 
@@ -30,6 +32,15 @@ CREATE, REGISTER = "user", "signing-key"  # The two steps, named like their item
 
 def user_options(user: PlannedUser) -> list[str]:
     return ["--username", user.spelling, "--role", user.role]
+
+
+def require_same_users(names: Sequence[str], destination: Cluster, ledger: Ledger) -> None:
+    """Another team's user can have the same name as ours, so a key isn't given to a user whose password is rejected."""
+    for account in map(destination.account, names):
+        if not ledger.owns(f"{CREATE}:{account.name}") and not account.attempt_login() and account.was_rejected:
+            raise Failure(f"The key wasn't exported, because user {account.name} on the destination might be someone "
+                          f"else who has the same name. {account.obstacle} To give that user the key anyway, pass "
+                          f"--adopt {CREATE}:{account.name}.")
 
 
 @dataclasses.dataclass
@@ -100,6 +111,20 @@ class Users:
         if not (capabilities.has_sessions or capabilities.accepts_piped_input and is_plain(password) or has_terminal()):
             raise Failure("cloudhsm-cli must prompt for the new password, so run the runbook on a terminal. "
                           f"{capabilities.session_problem}")
+
+    def describe(self, other_users: dict[str, str]) -> Lines:
+        """Lists the signing keys to register, and the destination's other users. other_users adds names and roles."""
+        for name, user in self.plan.users.items():
+            if user.is_registered and user.method not in NOT_MIGRATED:
+                with contextlib.suppress(Failure):  # Without a usable private key, the run registers nothing.
+                    key = self.signer.public_key(self.signer.usable_key(self.destination.id or self.source.id, name))
+                    yield "Signing key", f"SHA-256 {pem_fingerprint(key)} for {name}, unless the user already has one"
+        seen = {account.name: account.user.role for account in self.destination.accounts()}
+        for name, role in sorted({**other_users, **self.plan.destination_users, **seen}.items()):
+            if role == ADMIN and self.source.user(name).role != ADMIN:
+                yield "Other user", f"{name} (admin): AN ADMIN THAT THE SOURCE DOESN'T HAVE"
+            elif name not in self.plan.users or self.source.user(name).role != role:
+                yield "Other user", f"{name} ({role})"
 
     # Changes
 

@@ -45,7 +45,9 @@ def wrapped_data(response: Json | None, reference: str) -> str:
 def describe_transport_key(key: TemporaryKey, destination: str, role: str = "Wrapping key") -> list[str]:
     """Tells approvers who will be able to unwrap a key that is wrapped with this public key."""
     return [f"{role}: {key.reference}. This is a temporary public key, and its private key is stored in {destination}.",
-            f"Fingerprint of the temporary public key: SHA-256 {key.fingerprint}"]
+            f"Fingerprint of the temporary public key: SHA-256 {key.fingerprint}",
+            f"To check the fingerprint, export key {key.reference} from the source with 'key generate-file --encoding "
+            "pem', and run: openssl pkey -pubin -in FILE -outform DER | sha256sum"]
 
 
 class Wrapper:

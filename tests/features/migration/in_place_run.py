@@ -74,6 +74,13 @@ class InPlaceTest(RunbookTest):
         self.assertIn("- Overridden with --allow-rolled-back", self.migrate("--allow-rolled-back").stdout)
         self.assertEqual(self.cluster()["HsmType"], "hsm2m.medium")
 
+    def test_the_deadline_is_estimated_if_the_aws_cli_does_not_show_it(self):
+        self.estate.write("shims/aws", """#!/bin/sh
+            PATH=${PATH#*:}
+            aws "$@" | sed s/HsmTypeRollbackExpiration/Unknown/""")
+        summary = self.migrate().stdout.partition("Migration complete.")[2]
+        self.assertIn(f"That deadline is about {self.cluster()['HsmTypeRollbackExpiration'][:10]}", summary)
+
     def test_a_rehearsal_can_be_repeated_from_a_snapshot(self):
         self.estate.lab_command("snapshot", "save", "before")
         self.migrate()
@@ -119,7 +126,7 @@ class InPlaceTest(RunbookTest):
         self.assertEqual(self.cluster()["HsmType"], "hsm1.medium")
 
     def test_a_real_run_on_a_terminal_needs_confirmation(self):
-        self.edit_module("in_place", 'self.options.mode != "real" or ', "")
+        self.edit_module("in_place", 'self.options.mode == "real" and ', "")
         self.estate.write("people", self.credentials)
         for reply, status, hsm_type in ("no", 1, "hsm1.medium"), ("yes", 0, "hsm2m.medium"):
             ours, theirs = pty.openpty()

@@ -90,7 +90,8 @@ class KmsKeyTest(SmallEstate):
         self.estate.write("policy.json", json.dumps(POLICY))
         self.assertIn(f"--adopt {theirs}", self.migrate("--key-policy", "policy.json", status=1).stderr)
         for _ in "unfinished", "finished":
-            self.assertRegex(self.migrate().stdout, f"didn't create their KMS keys.*\n +key:0x\\w+ is in {theirs}")
+            self.assertRegex(self.migrate("--new-terms").stdout,
+                             f"didn't create their KMS keys.*\n +key:0x\\w+ is in {theirs}")
             row, = self.rows().values()
             self.assertIn("didn't create the KMS key", row["detail"])
         self.migrate("--repair", f"key:{row['old-reference']}", "--allow-duplicates")

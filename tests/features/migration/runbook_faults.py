@@ -136,8 +136,11 @@ class OutputTest(Estate):
             PATH=${PATH#*:}
             [ "$2" != describe-backups ] || exec sleep 3000
             exec aws "$@" """)
-        self.edit_module("host", "seconds or TIME_LIMIT", "1 if 'describe-backups' in command else TIME_LIMIT")
-        self.assertIn("aws did not finish within", self.migrate("--preflight", status=1).stdout)
+        # A low limit for every command would make the other commands fail on a busy machine.
+        self.edit_module("host", "stdin), seconds or self.time_limit)",
+                         "stdin), 1 if 'describe-backups' in process.args else self.time_limit)")
+        self.assertRegex(self.migrate("--preflight", "--command-timeout", "900", status=1).stdout,
+                         "aws did not finish within 900 seconds.*--command-timeout")
 
     def test_temporary_keys_are_deleted_after_an_internal_error(self):
         self.edit_module("transfer", "row.proof = CHECK_VALUE", "row.proof = 1 / 0")

@@ -14,6 +14,7 @@ enum condition {
 	TO_KMS,
 	OPTIONAL,
 	OPTIONAL_NEW_CLUSTER,
+	OPTIONAL_TO_KMS,
 };
 
 /*
@@ -59,6 +60,7 @@ static const struct {
     {"kms:GetParametersForImport", TO_KMS},
     {"kms:ImportKeyMaterial", TO_KMS},
     {"kms:GetPublicKey", TO_KMS},
+    {"kms:GetKeyPolicy", OPTIONAL_TO_KMS},
     {"kms:DescribeCustomKeyStores", OPTIONAL},
     {"iam:SimulatePrincipalPolicy", OPTIONAL},
     {"servicequotas:ListServiceQuotas", OPTIONAL_NEW_CLUSTER},
@@ -79,6 +81,7 @@ static bool applies(const struct plan *plan, enum condition condition)
 	case IN_PLACE:
 		return plan->kind == DESTINATION_IN_PLACE;
 	case TO_KMS:
+	case OPTIONAL_TO_KMS:
 		return plan->kind == DESTINATION_KMS;
 	case ALWAYS:
 	case OPTIONAL:
