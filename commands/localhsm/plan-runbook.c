@@ -39,14 +39,6 @@ enum file_state { FILE_ABSENT, FILE_CURRENT, FILE_UNEDITED, FILE_FOREIGN };
 typedef int file_action(const struct runbook *runbook, const char *path,
     const struct runbook_file *wanted, struct error *err);
 
-static const char *route_of(const struct plan *plan)
-{
-	static const char prefix[] = "new-";
-	const char *kind = destination_kind_name(plan->kind);
-
-	return strncmp(kind, prefix, strlen(prefix)) == 0 ? kind + strlen(prefix) : kind;
-}
-
 /*
  * Compares the existing file at 'path' with its intended contents. 'wanted' is NULL if the file is
  * no longer needed.
@@ -243,7 +235,7 @@ int runbook_write(const char *directory, const struct plan *plan, const struct f
 {
 	const struct runbook runbook = {
 	    .directory = directory,
-	    .route = route_of(plan),
+	    .route = plan_history_method(destination_kind_name(plan->kind)),
 	    .owner = owner,
 	    .package = path_join(directory, RUNBOOK_PACKAGE),
 	    .launcher = path_join(directory, RUNBOOK_SCRIPT),

@@ -133,6 +133,8 @@ struct plan_request {
 	const struct config *config; /* The CloudHSM client's configuration, or NULL. */
 	/* The inventory if --inventory was specified, or NULL. */
 	const struct saved_inventory *saved;
+	/* The runbook's temporary HSMs, or NULL. See plan_history_temporary_hsms(). */
+	const char *temporary_hsms;
 
 	/* The following fields apply only if the destination is a new cluster. */
 	enum hsm_type type;
@@ -369,6 +371,7 @@ struct plan {
 	 * needed.
 	 */
 	char extra_hsm_zone[32];
+	bool has_runbook; /* The caller sets this if it has written the runbook. */
 
 	/*
 	 * Number of items that are missing from the saved inventory. The plan is complete only if

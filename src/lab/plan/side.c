@@ -7,6 +7,7 @@
 #include "base/region.h"
 #include "localhsm/config.h"
 
+#include <fnmatch.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -296,6 +297,30 @@ static int choose_new_cluster(struct planner *planner, struct error *err)
 	return rc == 0 ? plan_configure_new_cluster(planner, err) : rc;
 }
 
+/* An address with the time 0 belongs to a request that created no HSM. */
+static bool is_recorded(struct planner *planner, const char *word)
+{
+	const char *records = planner->request->temporary_hsms;
+
+	return records && *word &&
+	       fnmatch(pool_format(&planner->scratch, "*\n%s[ \n][!0]*", word), records, 0) == 0;
+}
+
+static void omit_temporary_hsm(struct planner *planner, const struct inventory *source)
+{
+	for (size_t i = 0; i < source->n_partitions && planner->plan->source.n_hsms > 1; i++) {
+		const struct inventory_hsm *hsm = &source->hsms[source->hsm_indexes[i]];
+
+		if (!is_recorded(planner, hsm->hsm_id) && !is_recorded(planner, hsm->address))
+			continue;
+		planner->plan->source.n_hsms--;
+		if (planner->quotas.hsms_used > 0 && !plan_changes_region(planner->plan))
+			planner->quotas.hsms_used--;
+		plan_note(planner, NOTE_METHOD,
+		    "The plan doesn't count the runbook's temporary HSM, %s.", hsm->hsm_id);
+	}
+}
+
 int plan_open_sides(struct planner *planner, struct error *err)
 {
 	const struct plan_request *request = planner->request;
@@ -318,6 +343,7 @@ int plan_open_sides(struct planner *planner, struct error *err)
 	plan->total_keys = source->cluster.n_keys;
 	if (rc != 0 || request->to_kms)
 		return rc;
+	omit_temporary_hsm(planner, &source->cluster);
 	if (!has_cluster)
 		return choose_new_cluster(planner, err);
 	plan->kind = inventory_are_clones(&source->cluster, &destination->cluster)

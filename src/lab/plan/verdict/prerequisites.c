@@ -391,7 +391,9 @@ static void note_new_cluster(struct planner *planner)
 		plan_note(planner, NOTE_PREREQUISITE,
 		    "Prepare subnets in Region %s, and make sure that the host that runs "
 		    "migrate.sh has a network route to them. The new cluster's security group must "
-		    "allow traffic from that host.",
+		    "allow traffic from that host. For the real run, pass the subnets to "
+		    "migrate.sh "
+		    "with --subnet-ids. A rehearsal doesn't need that option.",
 		    plan->destination.region);
 	else
 		plan_note(planner, NOTE_PREREQUISITE,
