@@ -1,8 +1,11 @@
 #!/usr/bin/env python3
 """The runbook's migration to AWS KMS: which KMS keys it may change, their key policy, and their key material."""
 
+import concurrent.futures
 import json
+import re
 import shutil
+import time
 
 import lab
 from runbook_case import REGION, SOURCE, SmallEstate, login
@@ -119,6 +122,25 @@ class KmsKeyTest(SmallEstate):
         self.estate.write("policy.json", json.dumps(POLICY))
         self.migrate(*options, status=137, env={"KILL_PATTERN": "create-key", "KILL_AFTER": "1"})
         self.assertNotIn("didn't apply", self.migrate(*options).stdout)
+
+    def test_approvers_are_told_what_to_check_and_a_private_key_is_not_sent_as_a_signature(self):
+        self.make_plan("--to", "kms", "--filter", "attr.label=guarded")
+        self.estate.shell("mkdir none")
+        token, signature = self.book / "approval" / "token.bin", self.book / "approval" / "user0.sig"
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            running = pool.submit(self.migrate, "--signing-keys", "none", "--approval-timeout", "600", status=1)
+            while not running.done() and not token.exists():
+                time.sleep(0.05)
+            request = (token.parent / "request.txt").read_text()
+            reference, fingerprint = re.search(r"(?s)Wrapping key: (\w+).*SHA-256 (\w+)", request).groups()
+            self.estate.ask("key", "generate-file", "--encoding", "pem", "--path", "FILE", "--filter",
+                            f"key-reference={reference}", "--cluster-id", SOURCE, as_user=login("user0"))
+            checks = [self.estate.shell(command.replace("aws kms", "localhsm kms")).stdout
+                      for command in re.findall(": ((?:openssl|aws) .*)", request)]
+            shutil.copyfile(f"{self.estate.home}/user-keys/{SOURCE}/user0.pem", signature)
+        self.assertEqual((checks[0].split()[0], list(json.loads(checks[1]))[0]), (fingerprint, "Policy"))
+        self.assertIn("user0.sig contains a private key", running.result().stderr)
+        self.assertEqual(self.count_calls("key wrap"), 0)
 
     def test_a_copied_token_proves_nothing(self):
         self.migrate(status=137, env={"KILL_PATTERN": "create-key", "KILL_AFTER": "1"})
