@@ -37,7 +37,9 @@
 	"                session.login(pin)\n"                                                     \
 	"                key = find_key(session)\n"                                                \
 	"            return session.sign(key, data, mechanism)\n"                                  \
-	"        except PyKCS11Error:\n"                                                           \
+	"        except PyKCS11Error as error:\n"                                                  \
+	"            if error.value == CKR_PIN_INCORRECT:\n"                                       \
+	"                sys.exit(\"Another attempt could lock the user out.\")\n"                 \
 	"            if attempt == 3:\n"                                                           \
 	"                raise\n"
 #define RETRY_IN_JAVA                                                                              \
@@ -48,6 +50,8 @@
 	"            key = findOrCreateKey();\n"                                                   \
 	"        }\n"                                                                              \
 	"        return sign(key, data);\n"                                                        \
+	"    } catch (FailedLoginException e) {\n"                                                 \
+	"        throw new Error(\"Another attempt could lock the user out.\", e);\n"              \
 	"    } catch (Exception e) {\n"                                                            \
 	"        if (attempt == 3) throw e;\n"                                                     \
 	"    }\n"                                                                                  \
@@ -77,9 +81,10 @@ static const struct {
     [USES_JCE] = {"The JCE provider logs in again by itself.", RETRY_IN_JAVA},
     [USES_OPENSSL] = {"The CloudHSM OpenSSL provider and engine log in again by themselves.", ""},
     [USES_PKCS11] = {RECONNECT_IN_PKCS11, ""},
-    [USES_LIBP11] = {"This application uses libp11. Configure the CloudHSM OpenSSL provider or "
-		     "engine instead, because they log in again by themselves.",
-	""},
+    [USES_LIBP11] =
+	{"Because this application uses libp11, the simplest way is to configure the CloudHSM "
+	 "OpenSSL provider or engine instead, which log in again by themselves.",
+	    ""},
     [USES_PYKCS11] = {RECONNECT_IN_PKCS11, RECONNECT},
     [USES_SUNPKCS11] = {"This application uses SunPKCS11. Use the CloudHSM JCE provider instead, "
 			"or load the keystore again after an error.",

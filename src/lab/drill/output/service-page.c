@@ -91,7 +91,8 @@ static void put_scenario_rows(
 	if (lost && kept &&
 	    (drill_problem_number(problems, lost) != drill_problem_number(problems, kept) ||
 		strcmp(lost->scenario.locked_user, kept->scenario.locked_user) != 0))
-		put_row(page, problems, kept, "  login survives");
+		put_row(page, problems, kept,
+		    page->form == PAGE_TEXT ? "  login survives" : kept->name);
 }
 
 static void put_overview(struct page *page, const struct problems *problems)

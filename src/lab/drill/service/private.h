@@ -11,11 +11,12 @@
 
 #include <sys/types.h>
 
-/* The worker sets this variable to the scenario's name, and the supervisor removes it. */
+/*
+ * The worker sets this variable to the time limit for a start, in seconds, followed by the
+ * scenario's name. The supervisor removes it.
+ */
 #define SCENARIO_VARIABLE "LOCALHSM_SCENARIO"
 #define SCENARIO_RESULT "scenario"
-/* A service always has this long to start, even if --recover-within is shorter. */
-#define START_SECONDS_MIN 30U
 
 /* What the service's processes have recorded in TRIAL_EVENTS so far. */
 struct activity {
@@ -35,14 +36,13 @@ struct supervisor {
 	struct drill_trial trial;
 	struct activity activity;
 	int64_t began, started; /* The times of the first and of the latest start. */
-	pid_t keeper;           /* The parent of the service's processes, or 0 if it has exited. */
-	int request_status;     /* The exit status of the latest request. */
+	int64_t start_limit_ms;
+	pid_t keeper;       /* The parent of the service's processes, or 0 if it has exited. */
+	int request_status; /* The exit status of the latest request. */
 	bool expects_failures;
 	bool needs_only_random; /* True if the service uses the HSMs only for random numbers. */
 };
 
-/* Returns the time limit for a start, in seconds. */
-unsigned service_start_limit(const struct drill_request *request);
 /* Returns SCENARIO_NONE if no scenario has this name. */
 enum scenario_kind scenario_find(const char *name);
 

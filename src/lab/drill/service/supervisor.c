@@ -115,7 +115,6 @@ static enum scenario_obstacle await_start(struct supervisor *supervisor, int64_t
  */
 static void restart_in_condition(struct supervisor *supervisor)
 {
-	const int64_t limit_ms = (int64_t)service_start_limit(supervisor->request) * 1000;
 	const int64_t ample_ms =
 	    RESTART_INTERVAL_MS + 2 * (int64_t)facts_of(supervisor)->startup_ms;
 	const unsigned n_opened = supervisor->activity.n_opened;
@@ -123,7 +122,7 @@ static void restart_in_condition(struct supervisor *supervisor)
 
 	restart(supervisor);
 	while (await_start(supervisor, wait_ms) == OBSTACLE_NO_SUCCESS && n_opened > 0 &&
-	       supervisor->activity.n_opened == n_opened && wait_ms < limit_ms)
+	       supervisor->activity.n_opened == n_opened && wait_ms < supervisor->start_limit_ms)
 		wait_ms += ample_ms;
 }
 
@@ -167,6 +166,20 @@ static bool await_recovery(struct supervisor *supervisor)
 	return true;
 }
 
+/* Keeps the end of the service's log as it is when the scenario ends. */
+static void keep_log(struct supervisor *supervisor)
+{
+	const int log =
+	    open(pool_format(&supervisor->pool, "%s" TRIAL_OUTPUT, supervisor->directory),
+		O_RDONLY | O_CLOEXEC);
+
+	supervisor->trial.n_runs = 1;
+	(void)!process_read_tail(&supervisor->pool, log, supervisor->request->only != NULL,
+	    supervisor->trial.runs, &supervisor->failure);
+	if (log >= 0)
+		(void)close(log);
+}
+
 /* Finds out whether a restart helps. Those requests aren't part of the scenario's record. */
 static void try_restart(struct supervisor *supervisor)
 {
@@ -193,8 +206,6 @@ static void check_recovery(struct supervisor *supervisor)
 	}
 	trial->lapse.n_failed = errors->total;
 	trial->lapse.errors = tallies_describe_errors(&supervisor->pool, errors);
-	if (trial->lapse.reason == REASON_NO_RECOVERY)
-		try_restart(supervisor);
 }
 
 static void begin_fault(struct supervisor *supervisor, enum fault_switch change)
@@ -325,13 +336,15 @@ static void play(struct supervisor *supervisor)
 
 	keeper_start(supervisor);
 	supervisor->began = supervisor->started;
-	facts->obstacle =
-	    await_start(supervisor, (int64_t)service_start_limit(supervisor->request) * 1000);
+	facts->obstacle = await_start(supervisor, supervisor->start_limit_ms);
 	facts->startup_ms = (unsigned)(drill_monotonic_ms() - supervisor->started);
 	if (facts->obstacle == OBSTACLE_NONE)
 		facts->obstacle = measure(supervisor);
 	if (facts->obstacle == OBSTACLE_NONE)
 		scenarios[trial->scenario.kind](supervisor);
+	keep_log(supervisor);
+	if (trial->lapse.reason == REASON_NO_RECOVERY)
+		try_restart(supervisor);
 	keeper_stop(supervisor);
 	trial->was_injected = facts->obstacle == OBSTACLE_NONE;
 	if (trial->lapse.reason == REASON_NO_RECOVERY)
@@ -341,25 +354,23 @@ static void play(struct supervisor *supervisor)
 		trial->verdict = DRILL_RECOVERED;
 }
 
-/* Reads the service's log now, because 'localhsm run' may append its own summary later. */
-static void keep_log(struct supervisor *supervisor)
+/* Parses SCENARIO_VARIABLE. Returns SCENARIO_NONE if no drill has set the variable. */
+static enum scenario_kind read_order(int64_t *start_limit_ms)
 {
-	const int log =
-	    open(pool_format(&supervisor->pool, "%s" TRIAL_OUTPUT, supervisor->directory),
-		O_RDONLY | O_CLOEXEC);
+	const char *order = getenv(SCENARIO_VARIABLE);
+	char *name = NULL;
 
-	supervisor->trial.n_runs = 1;
-	(void)!process_read_tail(&supervisor->pool, log, supervisor->request->only != NULL,
-	    supervisor->trial.runs, &supervisor->failure);
-	if (log >= 0)
-		(void)close(log);
+	if (!order || !getenv(TRIAL_DIRECTORY))
+		return SCENARIO_NONE;
+	*start_limit_ms = (int64_t)strtoul(order, &name, 10) * 1000;
+	return scenario_find(name);
 }
 
 bool drill_is_supervisor(void)
 {
-	const char *name = getenv(SCENARIO_VARIABLE);
+	int64_t start_limit_ms;
 
-	return name && scenario_find(name) != SCENARIO_NONE && getenv(TRIAL_DIRECTORY);
+	return read_order(&start_limit_ms) != SCENARIO_NONE;
 }
 
 bool drill_supervise(const struct drill_request *request)
@@ -370,13 +381,12 @@ bool drill_supervise(const struct drill_request *request)
 
 	supervisor.directory = pool_text(&supervisor.pool, getenv(TRIAL_DIRECTORY));
 	supervisor.trial.scenario = (struct drill_scenario){
-	    scenario_find(getenv(SCENARIO_VARIABLE)), .locked_user = "", .request_output = ""};
+	    read_order(&supervisor.start_limit_ms), .locked_user = "", .request_output = ""};
 	(void)unsetenv(SCENARIO_VARIABLE);
 	/* The worker stops this process with SIGKILL, and the keeper inherits the mask. */
 	(void)sigfillset(&all);
 	(void)sigprocmask(SIG_BLOCK, &all, NULL);
 	play(&supervisor);
-	keep_log(&supervisor);
 	(void)!pool_check(&supervisor.pool, &supervisor.failure);
 	trial_save(pool_format(&supervisor.pool, "%s" SCENARIO_RESULT, supervisor.directory),
 	    is_healthy(&supervisor) ? NULL : &supervisor.failure, &supervisor.trial);

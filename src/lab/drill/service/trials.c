@@ -8,11 +8,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-unsigned service_start_limit(const struct drill_request *request)
+#define START_SECONDS_MIN 30U
+/* After the first scenario, the service is known to start, but several instances start at once. */
+#define LATER_START_FACTOR 4
+
+static unsigned start_limit(const struct drill_request *request, bool is_first)
 {
 	const unsigned seconds = request->service.recovery_seconds;
 
-	return seconds > START_SECONDS_MIN ? seconds : START_SECONDS_MIN;
+	return (seconds > START_SECONDS_MIN ? seconds : START_SECONDS_MIN) *
+	       (is_first ? 1 : LATER_START_FACTOR);
 }
 
 static void add_scenario(struct drill *drill, const char *name, enum scenario_kind kind, int guess)
@@ -103,12 +108,14 @@ int service_execute(
     const struct setup *setup, size_t number, struct drill_trial *trial, struct error *err)
 {
 	const char *guess = trial->guess >= 0 ? guess_name((enum guess_id)trial->guess) : NULL;
+	const char *order = pool_format(setup->pool, "%u%s",
+	    start_limit(setup->request, number == 0), scenario_name(trial->scenario.kind));
 	struct drill_run whole = {.status = 0};
 	const char *failure = NULL;
 	char path[PATH_MAX];
 	int rc = drill_copy_for_trial(setup, number, err);
 
-	if (rc == 0 && setenv(SCENARIO_VARIABLE, scenario_name(trial->scenario.kind), 1) != 0)
+	if (rc == 0 && setenv(SCENARIO_VARIABLE, order, 1) != 0)
 		rc = error_raise(err, ERR_MEMORY);
 	if (rc == 0)
 		rc = drill_run_process(setup, number, NULL, guess, &whole, err);
@@ -144,7 +151,7 @@ static void append_output(struct bytes *explanation, const char *source, const c
 }
 
 static void raise_obstacle(
-    const struct setup *setup, const struct drill_trial *trial, struct error *err)
+    const struct setup *setup, const struct drill_trial *trial, bool is_first, struct error *err)
 {
 	const struct scenario_facts *facts = &trial->scenario.facts;
 
@@ -164,7 +171,7 @@ static void raise_obstacle(
 		    "the "
 		    "request's address and port. If the service needs more time to start, increase "
 		    "--recover-within.",
-		    service_start_limit(setup->request));
+		    start_limit(setup->request, is_first));
 	else
 		error_raisef(err, ERR_RUN,
 		    "The request never reached an HSM, so nothing was tested. After the first "
@@ -185,7 +192,7 @@ int service_check_tested(const struct setup *setup, const struct drill *drill,
 			continue;
 		append_output(explanation, "service", trial->runs[0].output);
 		append_output(explanation, "request", trial->scenario.request_output);
-		raise_obstacle(setup, trial, err);
+		raise_obstacle(setup, trial, i == 0, err);
 		obstacle = i == 0 ? obstacles_find(setup, 0).explanation : NULL;
 		if (obstacle)
 			error_append(err, " %s", obstacle);
