@@ -14,6 +14,7 @@
 #include "commands/localhsm/cluster-choice.h"
 #include "commands/localhsm/inventory-option.h"
 #include "commands/localhsm/output.h"
+#include "commands/localhsm/plan-history.h"
 #include "commands/localhsm/plan-lists.h"
 #include "commands/localhsm/plan-runbook.h"
 #include "lab/twin.h"
@@ -266,9 +267,11 @@ static int write_runbook(struct command_context *context, const char *directory,
 {
 	struct app *app = context->app;
 	struct bytes text = BYTES_INIT;
-	char *saved;
-	const int rc = runbook_write(directory, plan, home_owner(&app->host.home), &saved, err);
+	char *saved = NULL;
+	int rc = plan_history_check_method(directory, plan, app->host.estate, err);
 
+	if (rc == 0)
+		rc = runbook_write(directory, plan, home_owner(&app->host.home), &saved, err);
 	if (saved) {
 		bytes_append_text(&text,
 		    "The output directory contains an earlier plan that you probably used "
@@ -355,9 +358,13 @@ static int run(struct command_context *context, const struct args *args, struct 
 	struct plan_request request = request_of(args);
 	struct key_filter filter = KEY_FILTER_INIT;
 	struct saved_inventory saved = SAVED_INVENTORY_INIT;
+	struct bytes temporary_hsms = BYTES_INIT;
 	struct plan plan = {.n_keys = 0};
 	int rc = read_filter(args, &filter, err);
 
+	if (args_has(args, OPT_RUNBOOK))
+		plan_history_temporary_hsms(args_text(args, OPT_RUNBOOK), &temporary_hsms);
+	request.temporary_hsms = bytes_text(&temporary_hsms);
 	request.filter = &filter;
 	request.filter_args = args_list(args, OPT_FILTER, &request.n_filter_args);
 	request.excluded_keys = args_list(args, OPT_LEAVE_KEY, &request.n_excluded_keys);
@@ -367,13 +374,15 @@ static int run(struct command_context *context, const struct args *args, struct 
 	else if (rc == 0)
 		rc = plan_in_estate(&app->host, request, &plan, err);
 	(void)app_name_inventory(app, &saved);
-	if (rc == 0 && args_has(args, OPT_RUNBOOK))
+	plan.has_runbook = args_has(args, OPT_RUNBOOK);
+	if (rc == 0 && plan.has_runbook)
 		rc = write_runbook(context, args_text(args, OPT_RUNBOOK), &plan, err);
 	if (rc == 0)
 		show(context, &plan, args, reply);
 	if (rc == 0)
 		conclude(context, args, &plan);
 	plan_done(&plan);
+	bytes_done(&temporary_hsms);
 	saved_inventory_done(&saved);
 	key_filter_done(&filter);
 	return rc;

@@ -39,7 +39,7 @@ static const struct option_spec options[] = {
 	.type = OPTION_PATH,
 	.metavar = "FILE",
 	.default_text =
-	    "the file result-real.csv or result-rehearsal.csv in the same directory as the plan",
+	    "the results of the run that saved the inventory, or else the latest results",
 	.help = "The results CSV file that the runbook created"},
     [OPT_DESTINATION_CLUSTER_ID] = {.name = "destination-cluster-id",
 	.type = OPTION_STRING,

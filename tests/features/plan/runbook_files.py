@@ -104,12 +104,57 @@ class FilesTest(Case):
         log.write_text("2026-01-02T03:04:05Z Stop: The source has new keys.\n")
         self.plan(*TO_KMS)
         self.assertEqual(self.saved_plans(), [])
-        log.write_text("2026-01-02T03:04:05Z Change 1: aws kms create-key\n")
+        log.write_text("2026-01-02T03:04:05Z Change 1: aws kms create-key\n2026-01-02T03:04:06Z Exited with status 0\n")
         for name in "plan-19700102T000000Z.json", "plan-19700102T000000Z-2.json":
             os.utime(self.book / "plan.json", (86400, 86400))
             earlier = self.files()["plan.json"]
             self.assertIn(name, self.plan(*IN_PLACE).stderr)
             self.assertEqual(self.files()[name], earlier)
+
+    def write_log(self, name, *lines):
+        (self.book / f"{name}.log").write_text("".join(f"2026-01-02T03:04:05Z {line}\n" for line in lines))
+
+    def test_the_method_of_an_unfinished_migration_is_kept(self):
+        for mode in "real", "rehearsal":
+            with self.subTest(mode=mode):
+                self.plan(*IN_PLACE)
+                self.write_log(f"{mode}-20260102T030405Z", "Change 1: aws cloudhsmv2 modify-cluster")
+                before = self.files()
+                self.assertRegex(self.plan(*TO_KMS, status=1).data, "from 'in-place' to 'kms'.*another directory")
+                self.assertEqual(self.files(), before)
+                self.plan(*IN_PLACE)
+                self.write_log(f"{mode}-20260102T030405Z-2", "Exited with status 0")
+                self.plan(*TO_KMS)
+
+    def test_a_rehearsal_blocks_only_a_plan_for_its_own_estate(self):
+        self.plan(*IN_PLACE)
+        self.write_log("rehearsal-20260102T030405Z", "Change 1: aws cloudhsmv2 modify-cluster")
+        shutil.copyfile(self.book / "plan.json", self.book / "rehearsal-20260102T030405Z.json")
+        self.estate.lab_command("snapshot", "save", "before")
+        self.estate.lab_command("cloudhsmv2", "describe-clusters")
+        call = self.estate.lab_command("api-log").data["Records"][-1]
+        (self.book / "state").mkdir()
+        (self.book / "state" / "last-call-0").write_text(f"{call['eventID']} {2 ** 33}\n")
+        self.estate.write("people", f"admin admin:{lab.PASSWORD}\n")
+        self.estate.run("localhsm", "run", "--", "sh", str(self.book / "collect"), "--credentials", "people", "lists")
+        self.plan("--inventory", "lists", *TO_KMS)
+        self.plan(*TO_KMS, status=1)
+        self.estate.lab_command("snapshot", "load", "--replace", "before")
+        self.plan(*TO_KMS)
+
+    def test_a_temporary_hsm_is_not_counted(self):
+        self.plan(*ROUTES["to_clone"])
+        hsm = self.estate.lab_command("cloudhsmv2", "create-hsm", "--cluster-id", self.cluster, "--availability-zone",
+                                      "us-east-1a").answer["Hsm"]
+        record = self.book / "state" / "real-0" / "extra-hsm"
+        record.parent.mkdir(parents=True)
+        for text, count in (hsm["HsmId"], 2), (f"{hsm['EniIp']} 1798676698", 2), (f"{hsm['EniIp']} 0", 3):
+            record.write_text(f"{text}\n")
+            self.assertEqual(self.plan(*ROUTES["to_clone"]).data["destination"]["hsms"], count)
+
+    def test_only_a_plan_without_a_runbook_says_how_to_generate_one(self):
+        self.assertIn("--runbook DIR", self.estate.run("localhsm", "plan", *TO_KMS, "--output", "text").stdout)
+        self.assertIn("The runbook (migrate.sh) performs", self.plan(*TO_KMS, "--output", "text").stdout)
 
     def test_an_in_place_plan_is_saved_after_a_migration_without_the_script(self):
         self.plan(*IN_PLACE)

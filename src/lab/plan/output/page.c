@@ -149,8 +149,10 @@ static void put_section(struct page *page, const struct plan *plan, const char *
 static void put_method(struct page *page, const struct plan *plan)
 {
 	page_put(page, PAGE_HEADING, "Migration method");
-	page_say_visible(page, "The runbook performs the migration. To generate it, run this "
-			       "command again with '--runbook DIR'.");
+	page_say_visible(page, plan->has_runbook
+				   ? "The runbook (migrate.sh) performs the migration."
+				   : "The runbook performs the migration. To generate it, run this "
+				     "command again with '--runbook DIR'.");
 	page_end_block(page, PAGE_PARAGRAPH);
 	put_notes(page, plan, NOTES(NOTE_METHOD), PAGE_PARAGRAPH);
 	put_notes(page, plan, NOTES(NOTE_DESTINATION), PAGE_PARAGRAPH);
