@@ -67,7 +67,7 @@ struct scenario_facts {
 	bool is_bypassing;
 	bool restart_helped;
 	bool is_unreliable; /* True if failed requests fail the scenario 'load'. */
-	bool has_two_hsms;
+	bool has_few_hsms;  /* True if one of the service's clusters has fewer than three HSMs. */
 	/* For 'load', the calls during its 'n_measured' requests. */
 	struct scenario_calls calls;
 	unsigned n_measured;

@@ -50,6 +50,10 @@ class SupervisionTest(ServiceCase):
                                status=1)["replace"]
         self.assertEqual((["replace"], {"succeeded"}), (self.causes(), {each["result"] for each in trial["requests"]}))
 
+    def test_request_that_succeeds_during_an_outage_is_a_warning(self):
+        self.scenarios("", "--only", "outage+" + LOGIN_GUESS, request=REQUEST.replace("-fsS", "-sS"), status=0)
+        self.assertRegex(self.report["summary"], "^Drill passed with a warning.*might not detect failures")
+
     def test_replacement_does_not_wait_for_simulated_delays(self):
         self.estate.lab_command("set", "lag", "realistic")
         self.scenarios("", "--only", "replace", status=0)
@@ -69,7 +73,7 @@ class SupervisionTest(ServiceCase):
 
     def test_service_that_cannot_start_is_an_error_with_both_outputs(self):
         result = self.estate.run("localhsm", "drill", "--fail-on", "never", "--request", "echo refused; false", "--",
-                                 "sh", "-c", "echo no configuration; exit 7")
+                                 "setsid", "-f", "sh", "-c", "echo no configuration; exit 7")
         self.assertEqual(1, result.status)
         self.assertIn("exited with status 7", result.data)
         self.assertRegex(result.stderr, r"(?s)no configuration.*refused")

@@ -65,6 +65,8 @@ void scenario_append_result(const struct drill_trial *trial, struct bytes *out);
 void scenario_append_summary(const struct drill_view *view, struct bytes *out);
 const char *scenario_title(const struct drill_trial *trial);
 void scenario_put_facts(struct page *page, const struct drill_trial *trial);
+/* Returns true if every request succeeded even while no HSM answered. */
+bool scenario_hides_failures(const struct drill *drill);
 /* Returns the first trial in which a user was locked out, or NULL. */
 const struct drill_trial *scenario_find_lockout(const struct drill *drill);
 

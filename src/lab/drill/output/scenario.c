@@ -176,6 +176,17 @@ const struct drill_trial *scenario_find_lockout(const struct drill *drill)
 	return NULL;
 }
 
+bool scenario_hides_failures(const struct drill *drill)
+{
+	for (size_t i = 0; i < drill->n_trials; i++) {
+		const struct drill_scenario *scenario = &drill->trials[i].scenario;
+
+		if (scenario->kind == SCENARIO_OUTAGE && count_failed(scenario) == 0)
+			return true;
+	}
+	return false;
+}
+
 /* Counts scenarios and not trials, because a scenario can run with both login behaviors. */
 static size_t count_scenarios(const struct drill *drill, enum drill_verdict least, bool is_down)
 {

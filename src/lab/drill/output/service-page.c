@@ -17,10 +17,10 @@ struct row {
 	enum page_tone tone;
 };
 
-/* A result that depends only on the guess about the login is a warning, unless it fails. */
-static bool is_warning(const struct drill_view *view, const struct drill_trial *trial)
+/* If the only problem depends on the guess about the login, the report shows just a warning. */
+static bool is_warning(const struct problems *problems, const struct drill_trial *trial)
 {
-	return trial->lapse.lacks_login && drill_severity(trial) < view->fail_on;
+	return trial->lapse.lacks_login && problems->count == 1 && drill_passes(problems->view);
 }
 
 static struct row row_of(const struct problems *problems, const struct drill_trial *trial)
@@ -30,7 +30,7 @@ static struct row row_of(const struct problems *problems, const struct drill_tri
 
 	scenario_append_picture(&trial->scenario, &row.picture);
 	scenario_append_result(trial, &row.result);
-	if (is_warning(problems->view, trial) || trial->scenario.locked_user[0] != '\0') {
+	if (is_warning(problems, trial) || trial->scenario.locked_user[0] != '\0') {
 		bytes_append_text(&row.result, " (warning)");
 		row.tone = PAGE_WARNING;
 	} else if (number > 0) {
@@ -138,7 +138,7 @@ static void put_warnings(struct page *page, const struct problems *problems)
 	const struct drill_trial *lockout = scenario_find_lockout(drill);
 
 	for (size_t i = 0; i < problems->count; i++) {
-		if (is_warning(problems->view, problems->leads[i]))
+		if (is_warning(problems, problems->leads[i]))
 			put_login_warning(page, problems->leads[i]);
 	}
 	if (lockout)
@@ -203,11 +203,16 @@ static void put_plots(struct page *page, const struct drill *drill)
 static void put_limits(struct page *page, const struct drill *drill)
 {
 	const struct drill_trial *replace = find_trial(drill, SCENARIO_REPLACE, false);
+	const struct drill_trial *password = find_trial(drill, SCENARIO_PASSWORD, false);
 
 	page_say(page, SCENARIO_LIMITS);
-	if (replace && replace->scenario.facts.has_two_hsms)
-		page_say(page, " The cluster has two HSMs, so the service can't start while one is "
-			       "being replaced. Run three.");
+	if (replace && replace->scenario.facts.has_few_hsms)
+		page_say(page, " With fewer than three HSMs, the service can't start while one is "
+			       "being replaced.");
+	if (password && password->scenario.facts.n_exits > 0 && !scenario_find_lockout(drill))
+		page_say(page,
+		    " The service exited after the password changed. The drill didn't "
+		    "keep restarting it, which could lock the user out, so limit restarts.");
 	page_end_block(page, PAGE_PARAGRAPH);
 }
 
@@ -220,7 +225,7 @@ void drill_put_service(struct page *page, const struct drill_view *view)
 	for (size_t i = 0; view->shows_output && i < drill->n_trials; i++)
 		drill_put_trial(page, view, &drill->trials[i]);
 	for (size_t i = 0; !view->shows_output && i < problems.count; i++) {
-		if (!is_warning(view, problems.leads[i]))
+		if (!is_warning(&problems, problems.leads[i]))
 			drill_put_finding(page, &problems, i + 1);
 	}
 	put_warnings(page, &problems);

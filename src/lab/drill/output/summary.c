@@ -178,7 +178,7 @@ static const struct drill_trial *find_untested_recovery(const struct drill *dril
 bool drill_has_warnings(const struct drill_view *view)
 {
 	return count_lacking_login(view->drill) > 0 || find_untested_recovery(view->drill) ||
-	       scenario_find_lockout(view->drill);
+	       scenario_find_lockout(view->drill) || scenario_hides_failures(view->drill);
 }
 
 static void append_warnings(const struct drill_view *view, struct bytes *out)
@@ -187,9 +187,15 @@ static void append_warnings(const struct drill_view *view, struct bytes *out)
 
 	if (count_lacking_login(view->drill) > 0)
 		bytes_append_format(out,
-		    " The application stays down only if an outage ends its login, which is the "
-		    "guess %s.",
+		    " In %zu %s, the application stayed down only because an outage ended its "
+		    "login, "
+		    "which is the guess %s.",
+		    COUNTED(count_lacking_login(view->drill), "trial"),
 		    guess_name(GUESS_PKCS11_LOGIN_AFTER_OUTAGE));
+	if (scenario_hides_failures(view->drill))
+		bytes_append_text(out,
+		    " The request succeeded even while no HSM answered, so it might not detect "
+		    "failures. For curl, add -f.");
 	if (scenario_find_lockout(view->drill))
 		bytes_append_text(out, " A password change leads to a lockout.");
 	if (untested)

@@ -108,7 +108,7 @@ void condition_replace_hsms(struct supervisor *supervisor, void (*between)(struc
 
 		with_estate(supervisor, describe_cluster, &replacement);
 		n_hsms = replacement.n_clusters > 0 ? replacement.clusters->n_hsms : 0;
-		supervisor->trial.scenario.facts.has_two_hsms |= n_hsms == 2;
+		supervisor->trial.scenario.facts.has_few_hsms |= n_hsms < 3;
 		for (size_t step = 0; step < 2 * n_hsms; step++) {
 			replacement.hsm = &replacement.clusters->hsms[step / 2];
 			replacement.is_deleted = step % 2 == 1;

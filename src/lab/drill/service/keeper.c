@@ -48,21 +48,22 @@ static _Noreturn void execute(const struct drill_request *request)
 /*
  * Waits until the service fails, all of its processes have ended, or the supervisor sends SIGTERM.
  * If the first process exits with status 0 and leaves others behind, it has become a daemon.
+ * The result is then the status of the process that ends last.
  */
 static int await_end(pid_t service)
 {
 	sigset_t set;
+	int status = 0;
 
 	(void)sigemptyset(&set);
 	(void)sigaddset(&set, SIGCHLD);
 	(void)sigaddset(&set, SIGTERM);
 	for (;;) {
-		int status = 0;
 		const pid_t ended = waitpid(-1, &status, WNOHANG);
 
-		if (ended == service && status != 0)
+		if (ended < 0 || (ended == service && status != 0))
 			return process_shell_status(status);
-		if (ended < 0 || (ended == 0 && sigwaitinfo(&set, NULL) == SIGTERM))
+		if (ended == 0 && sigwaitinfo(&set, NULL) == SIGTERM)
 			return 0;
 	}
 }
