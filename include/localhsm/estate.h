@@ -306,13 +306,16 @@ struct describe_clusters_request {
 MUST_CHECK int estate_describe_clusters(struct estate *estate,
     const struct describe_clusters_request *request, struct cluster_view **clusters, size_t *count,
     char **next_token, struct error *err);
+/* Describes one cluster of this Region. On success, free *cluster with cluster_view_done(). */
+MUST_CHECK int estate_describe_cluster(
+    struct estate *estate, const char *cluster_id, struct cluster_view *cluster, struct error *err);
 
 /* Callback for estate_each_cluster(). Returning an error stops the iteration. */
 typedef int estate_visit_cluster_fn(
     void *context, const struct cluster_view *cluster, struct error *err);
 /*
- * Calls 'visit' for each cluster in the Region, on all pages. Returns the first error from 'visit'
- * or from estate_describe_clusters().
+ * Calls 'visit' for each cluster in the Region, outside any transaction. Stops at the first error,
+ * and returns it.
  */
 MUST_CHECK int estate_each_cluster(
     struct estate *estate, estate_visit_cluster_fn *visit, void *context, struct error *err);

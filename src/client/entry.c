@@ -33,19 +33,21 @@ static int entry_matches(struct store *store, const struct config *config, size_
 int client_entry_find(struct store *store, const struct config *config, const char *cluster_id,
     struct client_entry *entry, struct error *err)
 {
+	const size_t count = config ? config_cluster_count(config) : 0;
+	/* If the configuration has several entries, each of them has a cluster ID. */
+	const size_t index = count > 1 ? config_find_cluster(config, cluster_id) : 0;
 	struct client_entry found = {.is_known = false};
+	const int rc = index < count
+			   ? entry_matches(store, config, index, cluster_id, &found.is_known, err)
+			   : 0;
 
-	for (size_t i = 0; config && !found.is_known && i < config_cluster_count(config); i++) {
-		const int rc = entry_matches(store, config, i, cluster_id, &found.is_known, err);
-
-		if (rc != 0)
-			return rc;
-		if (!found.is_known)
-			continue;
-		found.index = i;
-		found.is_by_address = config_cluster_id(config, i)[0] == '\0';
-		found.takes_one_hsm = !config_key_availability_check(config, i);
-		(void)config_mtls_certificate(config, i, &found.has_certificate);
+	if (rc != 0)
+		return rc;
+	if (found.is_known) {
+		found.index = index;
+		found.is_by_address = config_cluster_id(config, index)[0] == '\0';
+		found.takes_one_hsm = !config_key_availability_check(config, index);
+		(void)config_mtls_certificate(config, index, &found.has_certificate);
 	}
 	*entry = found;
 	return 0;

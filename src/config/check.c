@@ -190,9 +190,9 @@ static int check_cluster(struct check *check, const struct json *entry, size_t i
 	return rc == 0 ? check_servers(check, parts.servers, index) : rc;
 }
 
-static const char *cluster_id_of(const struct json *clusters, size_t index)
+static const char *cluster_id_of(const struct json *entry)
 {
-	return config_text(json_member(json_at(clusters, index), "cluster"), "cluster_id");
+	return config_text(json_member(entry, "cluster"), "cluster_id");
 }
 
 /* Of several clusters each needs an id of its own, or nobody could say which one is meant. */
@@ -202,15 +202,16 @@ static int check_ids(struct check *check, const struct json *clusters)
 	char what[REASON_MAX];
 
 	for (size_t i = 0; i < count && count > 1; i++) {
-		const char *id = cluster_id_of(clusters, i);
+		const char *id = cluster_id_of(json_at(clusters, i));
+		const struct json *earlier = json_first(clusters);
 
 		snprintf(check->place, PLACE_MAX, "clusters[%zu].cluster", i);
 		if (!id || !id[0])
 			return refuse(check, "cluster_id",
 			    "is missing. This field is required if the file lists more than one"
 			    " cluster");
-		for (size_t j = 0; j < i; j++) {
-			if (strcmp(cluster_id_of(clusters, j), id) != 0)
+		for (size_t j = 0; j < i; j++, earlier = json_next(earlier)) {
+			if (strcmp(cluster_id_of(earlier), id) != 0)
 				continue;
 			snprintf(what, sizeof(what), "duplicates the ID of clusters[%zu]", j);
 			return refuse(check, "cluster_id", what);

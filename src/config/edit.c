@@ -108,9 +108,13 @@ size_t config_find_cluster(const struct config *config, const char *cluster_id)
 {
 	size_t i = 0;
 
-	while (i < config_cluster_count(config) &&
-	       strcmp(config_cluster_id(config, i), cluster_id) != 0)
-		i++;
+	for (const struct json *at = json_first(json_member(config->root, "clusters")); at;
+	     at = json_next(at), i++) {
+		const char *id = config_text(json_member(at, "cluster"), "cluster_id");
+
+		if (strcmp(id ? id : "", cluster_id) == 0)
+			break;
+	}
 	return i;
 }
 

@@ -145,6 +145,23 @@ int estate_describe_clusters(struct estate *estate, const struct describe_cluste
 	return 0;
 }
 
+int estate_describe_cluster(
+    struct estate *estate, const char *cluster_id, struct cluster_view *cluster, struct error *err)
+{
+	struct cluster_row row;
+	int rc = store_begin_read(estate->store, err);
+
+	if (rc != 0)
+		return rc;
+	rc = estate_find_cluster(estate, cluster_id, &row, err);
+	if (rc == 0) {
+		rc = estate_view_cluster(estate, &row, cluster, err);
+		cluster_row_done(&row);
+	}
+	store_end_read(estate->store);
+	return rc;
+}
+
 static int check_is_empty(struct estate *estate, const char *cluster_id, struct error *err)
 {
 	struct hsm_row *hsms = NULL;

@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "localhsm/cluster-name.h"
+#include "localhsm/config.h"
 #include "store/rows/estate.h"
 
 #include <string.h>
@@ -37,14 +38,13 @@ static int check_key_stores(struct estate *estate, struct check_report *report, 
 	return rc;
 }
 
-static int check_in_transaction(struct estate *estate, const struct check_request *request,
+static int check_clusters(struct estate *estate, const struct check_request *request,
     struct check_report *report, struct error *err)
 {
 	struct cluster_row *rows = NULL;
 	size_t count = 0;
 	int rc = store_cluster_list(estate_store(estate), &rows, &count, err);
 
-	report->now = store_now(estate_store(estate));
 	for (size_t i = 0; rc == 0 && i < count; i++) {
 		if (rows[i].state == CLUSTER_DELETED ||
 		    (request->cluster_id && strcmp(rows[i].cluster_id, request->cluster_id) != 0))
@@ -52,6 +52,38 @@ static int check_in_transaction(struct estate *estate, const struct check_reques
 		rc = check_cluster(estate, &rows[i], count == 1, request, report, err);
 	}
 	cluster_rows_free(rows, count);
+	return rc;
+}
+
+/*
+ * Checks one of a client's several clusters without listing the others, because 'localhsm doctor'
+ * asks for each in turn. Such a client always needs --cluster-id.
+ */
+static int check_one_of_several(struct estate *estate, const struct check_request *request,
+    struct check_report *report, struct error *err)
+{
+	struct cluster_row row;
+	bool found = false;
+	int rc = store_cluster_get(estate_store(estate), request->cluster_id, &row, &found, err);
+
+	if (rc != 0 || !found)
+		return rc;
+	if (row.state != CLUSTER_DELETED)
+		rc = check_cluster(estate, &row, false, request, report, err);
+	cluster_row_done(&row);
+	return rc;
+}
+
+static int check_in_transaction(struct estate *estate, const struct check_request *request,
+    struct check_report *report, struct error *err)
+{
+	int rc;
+
+	report->now = store_now(estate_store(estate));
+	if (request->cluster_id && request->config && config_cluster_count(request->config) > 1)
+		rc = check_one_of_several(estate, request, report, err);
+	else
+		rc = check_clusters(estate, request, report, err);
 	if (rc == 0 && request->cluster_id && report->n_clusters == 0)
 		return cluster_refuse_unknown(request->cluster_id, err);
 	if (rc == 0 && !request->cluster_id)

@@ -15,23 +15,16 @@
 static void target_describe(
     struct doctor *doctor, const char *cluster_id, struct doctor_target *target)
 {
-	const struct describe_clusters_request request = {
-	    .cluster_ids = &cluster_id, .n_cluster_ids = 1};
 	struct estate *estate = doctor->estate;
 	struct error ignored = ERROR_INIT;
-	struct cluster_view *views = NULL;
-	char region[REGION_MAX + 1], *token = NULL;
-	size_t count = 0;
+	struct cluster_view view;
+	char region[REGION_MAX + 1];
 
 	*target = (struct doctor_target){.estate = NULL};
-	if (estate_region_of(estate, cluster_id, region, &ignored) != 0 || region[0] == '\0' ||
-	    estate_in_region(estate, region, &estate, &ignored) != 0 ||
-	    estate_describe_clusters(estate, &request, &views, &count, &token, &ignored) != 0)
-		return;
-	if (count > 0)
-		*target = (struct doctor_target){estate, views[0]};
-	free(views);
-	free(token);
+	if (estate_region_of(estate, cluster_id, region, &ignored) == 0 && region[0] != '\0' &&
+	    estate_in_region(estate, region, &estate, &ignored) == 0 &&
+	    estate_describe_cluster(estate, cluster_id, &view, &ignored) == 0)
+		*target = (struct doctor_target){estate, view};
 }
 
 void doctor_target_find(

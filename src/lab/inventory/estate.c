@@ -3,6 +3,7 @@
  */
 #include "lab/inventory/private.h"
 
+#include "base/array.h"
 #include "base/time.h"
 #include "kms/kms.h"
 #include "localhsm/cluster-name.h"
@@ -168,28 +169,49 @@ static struct listed_backup describe_backup(
 	return backup;
 }
 
+/* Sets *found to true if the cluster that 'backup' was taken from has a newer READY backup. */
+static int find_newer_backup(
+    struct store *store, const struct backup_row *backup, bool *found, struct error *err)
+{
+	struct backup_row newest = {.state = BACKUP_DELETED};
+	int rc = 0;
+
+	*found = true;
+	for (size_t skipped = 0; rc == 0 && *found && newest.state != BACKUP_READY; skipped++) {
+		rc =
+		    store_backup_newest_of(store, backup->cluster_id, skipped, &newest, found, err);
+		*found = rc == 0 && *found && newest.created > backup->created;
+	}
+	return rc;
+}
+
 /*
  * Records the backup that the cluster was restored from, and when that backup expires. The backup
  * follows the retention policy of the cluster that it was taken from. A cluster's most recent
  * backup never expires.
  */
-static int record_source_backup(struct inventory *inventory, const struct backup_row *source,
-    const struct backup_row *rows, size_t count, struct error *err)
+static int read_source_backup(struct inventory *inventory, struct error *err)
 {
+	struct listed_backup *listed = &inventory->backups.source;
+	struct backup_row source;
 	struct cluster_row owner;
-	bool may_expire = false, found = false;
-	int rc;
+	bool found = false, may_expire = false;
+	int rc = listed->backup_id[0] != '\0'
+		     ? store_backup_get(inventory->store, listed->backup_id, &source, &found, err)
+		     : 0;
 
-	inventory->backups.source = describe_backup(inventory, source);
-	for (size_t i = 0; !source->never_expires && source->copied == 0 && i < count; i++)
-		may_expire |= rows[i].state == BACKUP_READY && rows[i].created > source->created &&
-			      strcmp(rows[i].cluster_id, source->cluster_id) == 0;
-	rc = may_expire
-		 ? store_cluster_get(inventory->store, source->cluster_id, &owner, &found, err)
-		 : 0;
+	*listed = (struct listed_backup){.created = 0};
+	if (rc != 0 || !found || source.state != BACKUP_READY)
+		return rc;
+	*listed = describe_backup(inventory, &source);
+	if (!source.never_expires && source.copied == 0)
+		rc = find_newer_backup(inventory->store, &source, &may_expire, err);
+	if (rc != 0 || !may_expire)
+		return rc;
+	rc = store_cluster_get(inventory->store, source.cluster_id, &owner, &found, err);
 	if (rc == 0 && found) {
 		inventory->backups.source_expires =
-		    inventory->backups.source.created + owner.retention_days * USEC_PER_DAY;
+		    listed->created + owner.retention_days * USEC_PER_DAY;
 		cluster_row_done(&owner);
 	}
 	return rc;
@@ -211,20 +233,14 @@ static void record_own_backup(struct inventory *inventory, const struct backup_r
 
 static int read_backups(struct inventory *inventory, struct error *err)
 {
-	const struct listed_backup source = inventory->backups.source;
 	struct backup_row *rows = NULL;
 	size_t count = 0;
-	int rc = store_backup_list(inventory->store, &rows, &count, err);
+	int rc = store_backup_list_with_copies(
+	    inventory->store, inventory->cluster_id, &rows, &count, err);
 
 	inventory->shows_backups = true;
-	inventory->backups = (struct inventory_backups){0};
-	for (size_t i = 0; rc == 0 && i < count; i++) {
-		if (strcmp(rows[i].cluster_id, inventory->cluster_id) == 0)
-			record_own_backup(inventory, &rows[i]);
-		else if (rows[i].state == BACKUP_READY &&
-			 strcmp(rows[i].backup_id, source.backup_id) == 0)
-			rc = record_source_backup(inventory, &rows[i], rows, count, err);
-	}
+	for (size_t i = 0; rc == 0 && i < count; i++)
+		record_own_backup(inventory, &rows[i]);
 	free(rows);
 	return rc;
 }
@@ -271,24 +287,64 @@ static int read_lag(struct inventory *inventory, struct error *err)
 	return rc;
 }
 
+/*
+ * The quotas of the Regions that have been read. Counting a Region's HSMs reads all of them, so the
+ * result is reused for the Region's other clusters until the estate changes.
+ */
+struct quota_cache {
+	struct store_mark mark;
+	struct regional_quotas {
+		const struct estate *region;
+		struct inventory_quotas quotas;
+	} * at;
+	size_t count;
+};
+
+static void quota_cache_done(void *cache)
+{
+	free(((struct quota_cache *)cache)->at);
+}
+
 static int read_quotas(struct inventory *inventory, struct estate *estate, struct error *err)
 {
+	static const struct attachment_type type = {sizeof(struct quota_cache), quota_cache_done};
+	struct quota_cache *cache = estate_attachment(estate, &type);
+	struct regional_quotas *all;
 	struct estate_quotas quotas;
-	int rc = estate_in_region(estate, inventory->region, &estate, err);
+	int rc;
 
-	if (rc == 0)
-		rc = estate_count_quotas(estate, &quotas, err);
-	if (rc == 0)
-		inventory->quotas = (struct inventory_quotas){
-		    quotas.hsms_per_cluster, quotas.hsms, quotas.hsms_used};
-	return rc;
+	if (!cache)
+		return error_raise(err, ERR_MEMORY);
+	rc = estate_in_region(estate, inventory->region, &estate, err);
+	if (rc != 0)
+		return rc;
+	if (!store_is_unchanged(inventory->store, &cache->mark))
+		cache->count = 0;
+	for (size_t i = 0; i < cache->count; i++) {
+		if (cache->at[i].region == estate) {
+			inventory->quotas = cache->at[i].quotas;
+			return 0;
+		}
+	}
+	rc = estate_count_quotas(estate, &quotas, err);
+	if (rc != 0)
+		return rc;
+	inventory->quotas =
+	    (struct inventory_quotas){quotas.hsms_per_cluster, quotas.hsms, quotas.hsms_used};
+	all = array_add(cache->at, &cache->count, sizeof(*all));
+	if (!all)
+		return error_raise(err, ERR_MEMORY);
+	cache->at = all;
+	all[cache->count - 1] = (struct regional_quotas){estate, inventory->quotas};
+	return 0;
 }
 
 int inventory_read_settings(struct inventory *inventory, struct estate *estate,
     const struct config *config, struct error *err)
 {
 	static int (*const parts[])(struct inventory *, struct error *) = {read_tags, read_subnets,
-	    read_backups, read_key_stores, read_certificates, read_lag, inventory_read_anchors};
+	    read_backups, read_source_backup, read_key_stores, read_certificates, read_lag,
+	    inventory_read_anchors};
 	int rc;
 
 	assert(inventory->step == INVENTORY_OPENED);

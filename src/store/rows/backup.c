@@ -168,6 +168,17 @@ int store_backup_list_of(struct store *store, const char *cluster_id, struct bac
 	return rc ? rc : sql_list(store, s, &backup_reader, NULL, rows, count, err);
 }
 
+int store_backup_list_with_copies(struct store *store, const char *cluster_id,
+    struct backup_row **rows, size_t *count, struct error *err)
+{
+	struct db_rows *s = NULL;
+	int rc = db_query(store->db, err, &s,
+	    "SELECT " BACKUP_COLUMNS " FROM backup WHERE cluster_id = ? ORDER BY created, number",
+	    "t", cluster_id);
+
+	return rc ? rc : sql_list(store, s, &backup_reader, NULL, rows, count, err);
+}
+
 int store_backup_newest_of(struct store *store, const char *cluster_id, size_t skipped,
     struct backup_row *row, bool *found, struct error *err)
 {

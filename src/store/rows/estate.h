@@ -126,6 +126,9 @@ MUST_CHECK int store_backup_list_next(struct store *store, struct backup_cursor 
 /* Lists a cluster's backups, excluding deleted backups and copies of backups. */
 MUST_CHECK int store_backup_list_of(struct store *store, const char *cluster_id,
     struct backup_row **rows, size_t *count, struct error *err);
+/* Like store_backup_list(), but lists only one cluster's backups and their copies. */
+MUST_CHECK int store_backup_list_with_copies(struct store *store, const char *cluster_id,
+    struct backup_row **rows, size_t *count, struct error *err);
 /*
  * Gets a cluster's newest backup if 'skipped' is 0, its second newest if 'skipped' is 1, and so on.
  * Deleted backups and copies of backups are ignored.
