@@ -357,6 +357,25 @@ static bool is_broken_by_repairs(const struct approvers *approvers)
 	       approvers->ready_after_repairs < approvers->value;
 }
 
+/*
+ * Judges each HSM by its own quorum value. Even if no token can satisfy all HSMs, an HSM that
+ * accepts a token can still have its value lowered, unless it loses an approver first.
+ */
+static bool is_needed_on_any_hsm(
+    const struct inventory *cluster, enum quorum_service service, const struct inventory_user *user)
+{
+	for (uint64_t hsms = user->admin_on & ~LISTED_HSMS; hsms != 0; hsms &= hsms - 1) {
+		const uint64_t hsm = hsms & -hsms;
+		const struct approvers here = approvers_for_service(cluster, service, hsm);
+
+		if (user->spread.is_deleted
+			? here.value >= QUORUM_MIN && here.ready_after_repairs < here.value
+			: is_broken_by_repairs(&here) && can_approve_on(user, ROLE_ADMIN, hsm))
+			return true;
+	}
+	return false;
+}
+
 const char *access_dependent_service(
     const struct inventory *cluster, const struct inventory_user *user)
 {
@@ -366,7 +385,9 @@ const char *access_dependent_service(
 		uint64_t enforcing = 0;
 
 		(void)find_enforcing_hsms(cluster, service, cluster->serving, &enforcing);
-		if (is_broken_by_repairs(&approvers) && can_approve_on(user, ROLE_ADMIN, enforcing))
+		if ((is_broken_by_repairs(&approvers) &&
+			can_approve_on(user, ROLE_ADMIN, enforcing)) ||
+		    is_needed_on_any_hsm(cluster, service, user))
 			return quorum_service_name(service);
 	}
 	return NULL;
@@ -392,6 +413,15 @@ const struct key_record *access_dependent_key(
 		users = approvers_for_key_usage(cluster, key);
 		if (is_broken_by_repairs(&managers) || is_broken_by_repairs(&users))
 			return key;
+		/* As in is_needed_on_any_hsm(), an HSM that can still approve must stay able to. */
+		for (uint64_t hsms = user->crypto_user_on &
+				     check_key_spread(cluster, key)->held_by & ~LISTED_HSMS;
+		     hsms != 0; hsms &= hsms - 1) {
+			managers =
+			    count_key_approvers(cluster, key, key->manage_quorum, hsms & -hsms);
+			if (is_broken_by_repairs(&managers))
+				return key;
+		}
 	}
 	return NULL;
 }

@@ -122,6 +122,7 @@ void checker_done(struct checker *checker)
 	bytes_done(&checker->message);
 	bytes_done(&checker->advice);
 	bytes_done(&checker->command);
+	bytes_done(&checker->later_step);
 }
 
 void finding_begin(struct checker *checker, const char *name)

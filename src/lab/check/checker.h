@@ -105,6 +105,7 @@ struct checker {
 	char reference[KEY_REFERENCE_SIZE];
 	enum severity severity;
 	struct bytes message, advice, command;
+	struct bytes later_step; /* A step that repair_end_cli_step() will quote in the advice. */
 	struct repair_prerequisites terms;
 	bool needs_restore;
 	/* True if the finding's text is skipped because the caller asked for a brief report. */

@@ -398,6 +398,24 @@ class Rules(Case):
         self.do("admin", SET_QUORUM.format("cluster", 2))
         self.repair(self.finds("locked-user", "warning", "officer2", says="must register a quorum signing key again"))
 
+    def test_half_deleted_admin_stays_while_an_hsm_needs_the_approval(self):
+        self.on("three")
+        first, *others = hsms(self.estate)
+        with Away(self.estate, first):
+            self.do("admin", SET_QUORUM.format("cluster", 3))
+        with Away(self.estate, *others):
+            self.do("admin", SET_QUORUM.format("cluster", 2), "user delete --username officer2 --role admin")
+        self.waits("inconsistent-user", "warning", "officer2", says="The quorum for the 'cluster' service")
+        self.do("admin", SET_QUORUM.format("cluster", 2))
+        self.repair(self.finds("inconsistent-user", "warning", "officer2", says="Delete the user again"))
+
+    def test_half_deleted_user_stays_while_a_key_needs_the_approval(self):
+        self.on("three")
+        self.do("alice", f"{AES} managed --share-crypto-users bob --manage-key-quorum-value 2 --use-key-quorum-value 1")
+        with Away(self.estate, *hsms(self.estate)[1:]):
+            self.do("admin", "user delete --username bob --role crypto-user")
+        self.waits("inconsistent-user", "warning", "bob", says="(managed) can't be met without")
+
     def test_quorum_no_spare(self):
         self.on("three")
         self.do("admin", SET_QUORUM.format("user", 2))

@@ -284,19 +284,24 @@ bool repair_run_as_owner(struct checker *checker, const struct key_record *key, 
 
 /* Adding steps to a command */
 
-bool repair_begin_cli_step(struct checker *checker)
+struct bytes *repair_begin_cli_step(struct checker *checker)
 {
-	if (!checker->terms.needs_session)
+	if (!checker->terms.needs_session) {
 		steps_add(&checker->command, "cloudhsm-cli");
-	else if (checker->command.len > 0 && !strstr(bytes_text(&checker->advice), NEXT_CHECK))
-		advise(checker, " " NEXT_CHECK);
-	return !checker->terms.needs_session || checker->command.len == 0;
+	} else if (checker->command.len > 0) {
+		bytes_clear(&checker->later_step);
+		return &checker->later_step;
+	}
+	return &checker->command;
 }
 
-void repair_add_cluster_option(struct checker *checker)
+void repair_end_cli_step(struct checker *checker, struct bytes *line)
 {
 	if (checker->cluster->option_id)
-		quoted_append_words(&checker->command, "--cluster-id", checker->cluster->option_id);
+		quoted_append_words(line, "--cluster-id", checker->cluster->option_id);
+	checker->pool->failed |= bytes_failed(line);
+	if (line == &checker->later_step)
+		advise(checker, " After that, enter '%s' in the same way.", bytes_text(line));
 }
 
 void repair_add_region_option(struct checker *checker)
@@ -312,11 +317,9 @@ void repair_add_region_option(struct checker *checker)
 void repair_add_key_step(
     struct checker *checker, const struct key_record *key, const char *attribute, const char *value)
 {
-	struct bytes *line = &checker->command;
+	struct bytes *line = repair_begin_cli_step(checker);
 	char reference[KEY_REFERENCE_SIZE];
 
-	if (!repair_begin_cli_step(checker))
-		return;
 	bytes_append_text(line, line->len > 0 ? " key " : "key ");
 	bytes_append_text(line, attribute ? "set-attribute" : "delete");
 	bytes_append_text(line, " --filter key-reference=");
@@ -326,7 +329,7 @@ void repair_add_key_step(
 		bytes_append_text(line, attribute);
 		quoted_append_option(line, "--value", value);
 	}
-	repair_add_cluster_option(checker);
+	repair_end_cli_step(checker, line);
 }
 
 /* Repairs that are shared by several findings */

@@ -236,15 +236,24 @@ static void repeat_changes(struct checker *checker, const struct key_record *key
     const struct key_view *model, uint64_t model_hsm)
 {
 	const bool has_quorum = key->manage_quorum >= QUORUM_MIN || key->use_quorum >= QUORUM_MIN;
-	const uint64_t attributes = differing_attributes(check_key_spread(checker->cluster, key));
+	const struct spread *spread = check_key_spread(checker->cluster, key);
+	const uint64_t attributes = differing_attributes(spread);
 
 	/*
 	 * Only an admin can set 'trusted', and only the owner can set the other attributes, so a
 	 * single command can't do both.
 	 */
 	if (attributes & ATTRIBUTE(TRUSTED)) {
-		if (repair_run_as_admin(checker, QUORUM_SERVICES))
-			set_attribute(checker, key, model, ATTR_TRUSTED);
+		if (!repair_run_as_admin(checker, QUORUM_SERVICES))
+			return;
+		set_attribute(checker, key, model, ATTR_TRUSTED);
+		if (attributes != ATTRIBUTE(TRUSTED) ||
+		    count_shares(spread, model_hsm, true) + count_shares(spread, model_hsm, false) >
+			0)
+			advise(checker,
+			    " The command repairs only the 'trusted' attribute. User %s must then "
+			    "repeat the other changes to the key. " NEXT_CHECK,
+			    key->owner);
 		return;
 	}
 	if (!repair_run_as_owner(checker, key, true))

@@ -46,21 +46,23 @@ bool repair_run_as_user(
  * step_api() calls the AWS CLI for a real cluster, and localhsm for a simulated one.
  */
 #define step_cli(checker, ...)                                                                     \
-	(repair_begin_cli_step(checker) ? (quoted_append_words(&(checker)->command, __VA_ARGS__),  \
-					      repair_add_cluster_option(checker))                  \
-					: (void)0)
+	do {                                                                                       \
+		struct bytes *step_text = repair_begin_cli_step(checker);                          \
+                                                                                                   \
+		quoted_append_words(step_text, __VA_ARGS__);                                       \
+		repair_end_cli_step(checker, step_text);                                           \
+	} while (0)
 #define step_api(checker, ...)                                                                     \
 	(steps_add(&(checker)->command, (checker)->cluster->is_from_lists ? "aws" : "localhsm",    \
 	     __VA_ARGS__),                                                                         \
 	    repair_add_region_option(checker))
 #define step_localhsm(checker, ...) steps_add(&(checker)->command, "localhsm", __VA_ARGS__)
 /*
- * Starts a cloudhsm-cli step in the repair command. A repair command that needs an interactive
- * cloudhsm-cli session is limited to one step. If such a command already has its step, this
- * function returns false, and the next run of 'localhsm check' suggests the omitted step.
+ * Starts a cloudhsm-cli step, and returns the buffer that receives its words. An interactive
+ * session can't chain commands, so its steps after the first go into the advice instead.
  */
-bool repair_begin_cli_step(struct checker *checker);
-void repair_add_cluster_option(struct checker *checker);
+struct bytes *repair_begin_cli_step(struct checker *checker);
+void repair_end_cli_step(struct checker *checker, struct bytes *line);
 void repair_add_region_option(struct checker *checker);
 /*
  * Adds a step that sets an attribute of the key. If 'attribute' is NULL, the step deletes the key.

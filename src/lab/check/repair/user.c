@@ -26,7 +26,9 @@ static bool is_needed_for_quorum(struct checker *checker, const struct inventory
 		advise(checker,
 		    " No repair command is shown, because the repair would remove the signing key "
 		    "of user %s. The quorum for the '%s' service can't be met without that user's "
-		    "approval. First ask another admin to register a signing key.",
+		    "approval. First ask another admin to register a signing key, or lower the "
+		    "quorum "
+		    "value.",
 		    user->name, service);
 	else
 		advise(checker,
@@ -166,8 +168,12 @@ static void finish_deletion(struct checker *checker, const struct inventory_user
 				   "you are logged in as that user.");
 		return;
 	}
+	if (is_needed_for_quorum(checker, user)) {
+		advise(checker, " Only then delete the user again.");
+		return;
+	}
 	advise(checker, " Delete the user again.");
-	if (!is_needed_for_quorum(checker, user) && repair_run_as_admin(checker, QUORUM_USER))
+	if (repair_run_as_admin(checker, QUORUM_USER))
 		step_user(checker, "delete", user);
 }
 
@@ -189,6 +195,13 @@ static void repair_missing(struct checker *checker, const struct inventory_user 
 	if (!repair_run_as_admin(checker, QUORUM_USER))
 		return;
 	step_user(checker, "create", user);
+	if (user->is_locked || !inventory_hsms_agree(user->same_password, user->spread.held_by))
+		advise(checker,
+		    " After that, set a new password with 'user change-password', because "
+		    "the account is locked or its password differs between HSMs.");
+	if ((user->mfa_on | user->quorum_on) != 0)
+		advise(checker, " The command doesn't copy signing keys, so the user must then "
+				"register the signing key again.");
 	if (user->spread.differs || user->is_locked || (user->mfa_on | user->quorum_on) != 0)
 		advise(checker, " " NEXT_CHECK);
 }
