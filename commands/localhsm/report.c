@@ -42,7 +42,7 @@ static const struct option_spec options[] = {
 	    .type = OPTION_STRING,
 	    .metavar = "PRICE",
 	    .flags = OPTION_NOT_EMPTY,
-	    .help = "Hourly price of an HSM, such as 1.45, for the cost estimate",
+	    .help = "Hourly price of an HSM in US dollars, such as 1.45, for the cost estimate",
 	},
     [OPT_CALLS_PER_SECOND] =
 	{

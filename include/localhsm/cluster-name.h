@@ -40,7 +40,7 @@ const char *cluster_names_find(const struct cluster_names *names, const char *id
 /*
  * Appends 'text' to 'out', and adds the name after the first mention of each named cluster, as in
  * "cluster-dc7zj7w6ttu (blue)". An ID is left alone if it already has its name, or if it is part of
- * a command, a path, or an ARN. 'names' may be NULL.
+ * a command, a path, an ARN, or a key's label. 'names' may be NULL.
  */
 void cluster_names_annotate(const struct cluster_names *names, const char *text, struct bytes *out);
 /*

@@ -115,14 +115,22 @@ static bool follows_option(const char *text, const char *at)
 	return starts_with(at + (*at == '\''), "--");
 }
 
-/* Returns the end of the quotation that starts at 'at', or 'at' if the quotation isn't closed. */
-static const char *skip_quotation(const char *at)
+/* Returns the 'closing' character that ends the quotation at 'at', or 'at' if there is none. */
+static const char *skip_quotation(const char *at, char closing)
 {
-	for (const char *end = strchr(at + 1, '\''); end; end = strchr(end + 1, '\'')) {
+	for (const char *end = strchr(at + 1, closing); end; end = strchr(end + 1, closing)) {
 		if (ends_word(end + 1))
 			return end;
 	}
 	return at;
+}
+
+/* Skips a key reference and its label, as in "0x0000000000000107 (orders)". */
+static const char *skip_key_name(const char *at)
+{
+	const char *after = at + strlen("0x") + strspn(at + strlen("0x"), "0123456789abcdef");
+
+	return starts_with(after, " (") ? skip_quotation(after + 1, ')') : at;
 }
 
 /* Returns the next cluster ID at or after 'at', or NULL. Sets '*len' to the length of the ID. */
@@ -131,8 +139,10 @@ static const char *next_id(const char *text, const char *at, size_t *len)
 	for (; *at != '\0'; at++) {
 		if (!starts_word(text, at))
 			continue;
-		if (*at == '\'')
-			at = skip_quotation(at);
+		if (*at == '\'' || *at == '"')
+			at = skip_quotation(at, *at);
+		else if (starts_with(at, "0x"))
+			at = skip_key_name(at);
 		if (!starts_with(at, ID_PREFIX) || follows_option(text, at))
 			continue;
 		*len = strlen(ID_PREFIX) + strspn(at + strlen(ID_PREFIX), ID_CHARACTERS);

@@ -95,6 +95,31 @@ void page_form_quote(enum page_form form, bool in_table, const char *text, struc
 	bytes_done(&visible);
 }
 
+/*
+ * Browsers break lines after hyphens, and no style turns that off. Each word with a hyphen, such as
+ * an ID or an option, therefore gets an element that the style sheet keeps on one line.
+ */
+void page_form_command_html(const char *command, struct bytes *out)
+{
+	struct bytes visible = BYTES_INIT;
+	char *rest;
+
+	visible_append_line(&visible, command);
+	rest = (char *)visible.data;
+	bytes_append_text(out, "<code>");
+	for (const char *word; (word = strsep(&rest, " ")) != NULL;) {
+		const bool has_hyphen = strchr(word, '-') != NULL;
+
+		bytes_append_text(out, has_hyphen ? "<span>" : "");
+		append_html(word, out);
+		bytes_append_text(out, has_hyphen ? "</span>" : "");
+		bytes_append_text(out, rest ? " " : "");
+	}
+	bytes_append_text(out, "</code>");
+	out->failed = out->failed || bytes_failed(&visible);
+	bytes_done(&visible);
+}
+
 /* Prefixes each line with "|" to distinguish quoted output from the rest of the report. */
 static void append_marked_lines(const char *text, struct bytes *out)
 {

@@ -111,12 +111,17 @@ void page_put(struct page *page, enum page_block block, const char *format, ...)
 
 void page_quote(struct page *page, const char *text)
 {
-	const char *name = cluster_names_find(page->names, text);
-
 	page_form_quote(page->form, page->n_columns > 0, text, &page->block);
+}
+
+void page_quote_cluster(struct page *page, const char *cluster_id)
+{
+	const char *name = cluster_names_find(page->names, cluster_id);
+
+	page_quote(page, cluster_id);
 	if (*name != '\0') {
 		bytes_append_text(&page->block, " (");
-		page_form_quote(page->form, page->n_columns > 0, name, &page->block);
+		page_quote(page, name);
 		bytes_append_char(&page->block, ')');
 	}
 }
@@ -124,7 +129,10 @@ void page_quote(struct page *page, const char *text)
 void page_quote_command(struct page *page, const char *text)
 {
 	bytes_append_text(&page->block, page->is_screen && *text != '\0' ? SCREEN_UNBROKEN : "");
-	page_quote(page, text);
+	if (page->form == PAGE_HTML)
+		page_form_command_html(text, &page->block);
+	else
+		page_quote(page, text);
 }
 
 /*

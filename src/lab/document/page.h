@@ -87,9 +87,12 @@ void page_end_plain(struct page *page);
 void page_say(struct page *page, const char *format, ...) PRINTF_LIKE(2, 3);
 /* Adds untrusted text to the current block. Markdown and HTML display the text as code. */
 void page_quote(struct page *page, const char *text);
+/* Like page_quote(), but for a cluster ID, which is followed by the cluster's name if it has one.
+ */
+void page_quote_cluster(struct page *page, const char *cluster_id);
 /*
- * Like page_quote(), but for a shell command. The command is never wrapped, so that the reader can
- * copy it. It must be the last text in its block.
+ * Like page_quote(), but for a shell command. The command is never wrapped on a terminal, and only
+ * between words in HTML, so that the reader can copy it. It must be the last text in its block.
  */
 void page_quote_command(struct page *page, const char *text);
 /*
@@ -194,6 +197,7 @@ void page_append_colored(struct page *page, enum page_tone tone, const char *tex
 void page_form_say(enum page_form form, const char *text, struct bytes *out);
 /* Appends untrusted text, escaped for the given format. */
 void page_form_quote(enum page_form form, bool in_table, const char *text, struct bytes *out);
+void page_form_command_html(const char *command, struct bytes *out);
 /* Appends untrusted lines as a preformatted block. */
 void page_form_lines(enum page_form form, const char *text, struct bytes *out);
 /* Appends the beginning of the document, up to and including the title. */

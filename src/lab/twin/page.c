@@ -9,7 +9,7 @@
 
 static void put_cluster(struct page *page, const struct listed_cluster *cluster)
 {
-	page_quote(page, cluster->cluster_id);
+	page_quote_cluster(page, cluster->cluster_id);
 	page_say(page, " in ");
 	page_say_visible(page, cluster->region);
 	page_end_block(page, PAGE_ITEM);
@@ -32,7 +32,7 @@ static void put_notes(struct page *page, const struct saved_inventory *twin, boo
 			    gaps ? "Missing data"
 				 : "Assumptions and differences from the real cluster");
 		if (twin->n_clusters > 1 && note->cluster_id[0] != '\0') {
-			page_quote(page, note->cluster_id);
+			page_quote_cluster(page, note->cluster_id);
 			page_say(page, ": ");
 		}
 		page_say_visible(page, note->what);

@@ -99,7 +99,8 @@ class CommandTest(lab.LabTest):
         problem, fix, command = re.search(
             r"(?s)one-admin.*?<dt>Problem</dt><dd>(.*?)</dd>\s*<dt>Fix</dt><dd>(.*?)</dd>\s*"
             r"<dt>Command</dt><dd><code>(.*?)</code>", self.check("--output", "html").stdout).groups()
-        self.assertEqual((f"{problem} {fix}", command), (finding["message"], finding["command"]))
+        self.assertEqual((f"{problem} {fix}", re.sub("</?span>", "", command)),
+                         (finding["message"], finding["command"]))
 
     def test_html_starts_with_a_summary_table(self):
         findings = self.check().data["findings"]

@@ -126,14 +126,16 @@ class Page(html.parser.HTMLParser):
 
     def handle_starttag(self, tag, attrs):
         self.tags.add(tag)
-        self.is_code = tag == "code"
+        if tag == "code":
+            self.is_code = True
+            self.code.append("")
 
     def handle_endtag(self, tag):
-        self.is_code = False
+        self.is_code &= tag != "code"
 
     def handle_data(self, data):
         if self.is_code:
-            self.code.append(data)
+            self.code[-1] += data
 
 
 class Journal(LabTest):
@@ -175,7 +177,7 @@ class Journal(LabTest):
         reader.feed(page)
         self.assertLessEqual(reader.tags, {"html", "head", "meta", "style", "title", "body", "h1", "h2", "p", "ul",
                                            "li", "code", "div", "table", "thead", "tbody", "tr", "th", "td", "strong",
-                                           "dl", "dt", "dd", "hr", "details", "summary"})
+                                           "dl", "dt", "dd", "hr", "details", "summary", "span"})
         self.assertLessEqual(set(shown), set(reader.code))
 
     def test_session_opened_before_the_journal_is_recorded(self):

@@ -106,6 +106,10 @@ class Wrapping(Rehearsal):
 
         self.remove_transport()
         self.delete(self.source, "old", "new", "dropped", "brief")
+        for cluster in self.source, self.destination:
+            self.estate.run("localhsm", "cloudhsmv2", "tag-resource", "--resource-id", cluster,
+                            "--tag-list", "Key=Name,Value=blue", check=True)
+        self.assertSays(f"{self.source} (blue)", f"{self.destination} (copy of blue)")
         report = self.assertOutcome("keys-deleted", moved="old new", left="fixed late", deleted="dropped brief")
         self.assertEqual((report["temporary"], report["lowered"]), (3, []))
         self.assertSays("2 of 6 keys were migrated, and 2 exist only on the source. "

@@ -25,7 +25,7 @@ static void put_cluster(struct page *page, const struct checked_cluster *cluster
 {
 	char date[TIME_TEXT_SIZE];
 
-	page_quote(page, cluster->cluster_id);
+	page_quote_cluster(page, cluster->cluster_id);
 	page_say(page, "%s", cluster->region[0] != '\0' ? " in " : "");
 	page_say_visible(page, cluster->region);
 	page_say(page, ": %zu %s, %zu %s, %zu %s", COUNTED(cluster->hsms, "HSM"),
@@ -62,11 +62,11 @@ static void say_subject(struct page *page, const struct check_row *row, bool has
 {
 	const char *subject = row->subject ? row->subject : "";
 
-	page_quote(page, subject);
+	page_quote_cluster(page, subject);
 	if (!has_one_cluster && row->cluster_id[0] != '\0' &&
 	    strcmp(subject, row->cluster_id) != 0) {
 		page_say(page, " in ");
-		page_quote(page, row->cluster_id);
+		page_quote_cluster(page, row->cluster_id);
 	}
 }
 

@@ -20,7 +20,7 @@ void plan_put_inventory_notes(struct page *page, const struct plan *plan, bool g
 			    gaps ? "Data missing from the inventory"
 				 : "Inventory data that localhsm skipped or assumed");
 		if (plan_uses_existing_cluster(plan) && note->cluster_id[0] != '\0') {
-			page_quote(page, note->cluster_id);
+			page_quote_cluster(page, note->cluster_id);
 			page_say(page, ", ");
 		}
 		page_quote(page, note->what);

@@ -97,15 +97,22 @@ static void say_reason(struct page *page, const struct plan_decision *decision)
 		page_say(page, " This result depends on a guess (see the Assumptions section).");
 }
 
+/* Says why a group of keys won't be migrated, in the color of that outcome. */
+static void say_outcome(struct page *page, const struct plan_decision *group)
+{
+	const char *outcome = group->is_exclusion               ? "Excluded"
+			      : group->is_leftover              ? "Left over"
+			      : group->route == ROUTE_UNDECIDED ? "Undecided"
+								: "Can't be migrated";
+
+	page_say_toned(page, rank(group) == 0 ? PAGE_BAD : PAGE_WARNING, outcome);
+}
+
 static void put_reason(
     struct page *page, const struct plan *plan, const struct plan_decision *group)
 {
-	const char *result = group->is_exclusion               ? "Excluded"
-			     : group->is_leftover              ? "Left over"
-			     : group->route == ROUTE_UNDECIDED ? "Undecided"
-							       : "Can't be migrated";
-
-	page_say(page, "%s: ", result);
+	say_outcome(page, group);
+	page_say(page, ": ");
 	if (group->n_keys == 1)
 		page_say(page, "key ");
 	else
@@ -217,7 +224,12 @@ static void put_rows(struct page *page, const struct plan *plan, const struct pl
 		if (&plan->decisions[plan->keys[i].decision] != group)
 			continue;
 		put_key_cells(page, plan->keys[i].record);
-		page_put(page, PAGE_CELL, "%s", method);
+		page_say(page, "%s", method);
+		if (!route_moves(group->route) && rank(group) == 0) {
+			page_say(page, ": ");
+			say_outcome(page, group);
+		}
+		page_end_block(page, PAGE_CELL);
 	}
 }
 

@@ -66,21 +66,31 @@ static void put_overview(struct page *page, const struct plan *plan)
 	page_fact(page, "Created");
 }
 
-/* Appends the migration methods in use, such as "wrap" or "(243 wrap, 39 pem)". */
+/* Appends how the keys will move, such as "to be replicated", with counts if the methods differ. */
 static void name_moving_routes(const struct plan *plan, struct bytes *out)
 {
-	for (enum route route = 0; route_moves(route); route++) {
+	static const char *const participles[ROUTES] = {
+	    [ROUTE_IN_PLACE] = "migrated in place",
+	    [ROUTE_RESTORE] = "restored from a backup",
+	    [ROUTE_REPLICATE] = "replicated",
+	    [ROUTE_WRAP] = "wrapped and unwrapped",
+	    [ROUTE_TRUSTED_WRAP] = "wrapped with a trusted key",
+	    [ROUTE_PEM] = "exported and imported as PEM",
+	    [ROUTE_KMS] = "imported into KMS",
+	};
+
+	bytes_append_text(out, "to be ");
+	for (size_t route = 0, named = 0; participles[route]; route++) {
 		const size_t count = plan->by_route[route];
 
-		if (count > 0 && count == plan->n_moving) {
-			bytes_append_text(out, route_name(route));
+		if (count == plan->n_moving) {
+			bytes_append_text(out, participles[route]);
 			return;
 		}
 		if (count > 0)
-			bytes_append_format(
-			    out, "%s%zu %s", out->len > 0 ? ", " : "(", count, route_name(route));
+			bytes_append_format(out, "%s%zu %s",
+			    named++ > 0 ? ", " : "migrated: ", count, participles[route]);
 	}
-	bytes_append_char(out, ')');
 }
 
 static void put_diagram(struct page *page, const struct plan *plan)
@@ -90,7 +100,7 @@ static void put_diagram(struct page *page, const struct plan *plan)
 	struct bytes methods = BYTES_INIT;
 	struct page_flow_edge edges[] = {
 	    {from, destination_name(plan), "", count[OUTCOME_MIGRATED], PAGE_GOOD},
-	    {from, "can't be migrated", "", count[OUTCOME_IMPOSSIBLE], PAGE_BAD},
+	    {from, "no destination", "can't be migrated", count[OUTCOME_IMPOSSIBLE], PAGE_BAD},
 	    {from, "undecided", "", count[OUTCOME_UNDECIDED], PAGE_WARNING},
 	    {from, "missing data", "", count[OUTCOME_UNKNOWN], PAGE_WARNING},
 	    {from, "excluded", "", count[OUTCOME_EXCLUDED], PAGE_WARNING},

@@ -91,7 +91,7 @@ static void put_change(
 	page_say(page, "%s", describe_change(change->what));
 	if (change->name[0] != '\0') {
 		page_say(page, ": ");
-		page_quote(page, change->name);
+		page_quote_cluster(page, change->name);
 	}
 	if (change->label[0] != '\0') {
 		page_say(page, " ");

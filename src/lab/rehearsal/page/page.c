@@ -6,6 +6,7 @@
 #include "base/leniency.h"
 #include "base/time.h"
 #include "lab/rehearsal/private.h"
+#include "localhsm/cluster-name.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -105,7 +106,7 @@ static void put_estimates(struct page *page, const struct rehearsal *rehearsal)
 	page_fact(page, "Time");
 	if (rehearsal->options.has_price)
 		page_say(page,
-		    "The estimated cost is %.2f, based on %.2f HSM-hours at a price of %g per "
+		    "The estimated cost is %.2f USD, based on %.2f HSM-hours at %g USD per "
 		    "HSM-hour.",
 		    rehearsal->cost, report->hsm_hours, rehearsal->options.price);
 	else
@@ -144,12 +145,41 @@ static void put_uncertainty_facts(struct page *page, const struct rehearsal *reh
 	page_fact(page, "Guesses");
 }
 
+/*
+ * A new cluster inherits the source's Name tag, so the name can't tell the two apart. Copies
+ * 'names' to 'shown', where such a destination is first listed as a copy. Returns false if memory
+ * runs out.
+ */
+static bool distinguish_names(
+    const struct movement *movement, const struct cluster_names *names, struct cluster_names *shown)
+{
+	bool is_added = true;
+
+	for (size_t i = 0; i < movement->n_flows; i++) {
+		const struct movement_site *from = movement->flows[i].from,
+					   *to = movement->flows[i].to;
+		const char *name =
+		    from && to && from != to ? cluster_names_find(names, to->id) : "";
+		char copy[sizeof("copy of ") + sizeof(((struct tag *)NULL)->value)];
+
+		(void)snprintf(copy, sizeof(copy), "copy of %s", name);
+		if (*name != '\0' && strcmp(name, cluster_names_find(names, from->id)) == 0)
+			is_added &= cluster_names_add(shown, to->id, copy);
+	}
+	for (size_t i = 0; names && i < names->count; i++)
+		is_added &= cluster_names_add(shown, names->at[i].id, names->at[i].name);
+	return is_added;
+}
+
 void rehearsal_write_page(
     struct bytes *out, const struct rehearsal *rehearsal, struct page_medium medium)
 {
 	const struct movement *movement = &rehearsal->movement;
+	struct cluster_names names = {0};
 	struct page page;
 
+	out->failed = out->failed || !distinguish_names(movement, medium.names, &names);
+	medium.names = &names;
 	page_begin(&page, medium, "Rehearsal report", out);
 	put_subtitle(&page, rehearsal);
 	rehearsal_put_verdict(&page, rehearsal);
@@ -169,4 +199,5 @@ void rehearsal_write_page(
 	put_guesses(&page, rehearsal);
 	rehearsal_put_log(&page, rehearsal);
 	page_end(&page);
+	cluster_names_done(&names);
 }

@@ -4,6 +4,7 @@
  */
 #include "lab/document/page.h"
 
+#include "localhsm/cluster-name.h"
 #include "unit.h"
 
 #include <string.h>
@@ -70,6 +71,39 @@ START_TEST(html_escapes_user_text)
 	page_fact(&page, "<b>");
 	ck_assert_str_eq(
 	    end(), "<dl>\n<dt>&lt;b&gt;</dt><dd>&lt;i&gt;\\u{1b}</dd>\n</dl>\n" HTML_END);
+}
+END_TEST
+
+START_TEST(html_command_keeps_each_hyphenated_word_in_one_element)
+{
+	begin(PAGE_HTML);
+	page_quote_command(&page, "key list --cluster-id cluster-a  '<b-'");
+	page_end_block(&page, PAGE_PARAGRAPH);
+	ck_assert_str_eq(end(),
+	    "<p><code>key list <span>--cluster-id</span> <span>cluster-a</span>  "
+	    "<span>'&lt;b-'</span></code></p>\n" HTML_END);
+}
+END_TEST
+
+START_TEST(only_a_cluster_id_gets_the_name_of_its_cluster)
+{
+	static const char id[] = "cluster-dc7zj7w6ttu";
+	struct cluster_names names = {0};
+
+	ck_assert(cluster_names_add(&names, id, "blue"));
+	begin(PAGE_TEXT);
+	page.names = &names;
+	page_quote(&page, id);
+	page_put(&page, PAGE_ITEM, " is a label");
+	page_put(&page, PAGE_ITEM, "Key 0x0107 (%s) in %s", id, id);
+	page_put(&page, PAGE_ITEM, "Key \"for %s only\"", id);
+	page_quote_cluster(&page, id);
+	page_end_block(&page, PAGE_ITEM);
+	ck_assert_str_eq(end(), "\n\n  cluster-dc7zj7w6ttu is a label"
+				"\n  Key 0x0107 (cluster-dc7zj7w6ttu) in cluster-dc7zj7w6ttu (blue)"
+				"\n  Key \"for cluster-dc7zj7w6ttu only\""
+				"\n  cluster-dc7zj7w6ttu (blue)");
+	cluster_names_done(&names);
 }
 END_TEST
 
@@ -227,6 +261,8 @@ int main(void)
 
 	tcase_add_checked_fixture(tests, setup, teardown);
 	tcase_add_test(tests, html_escapes_user_text);
+	tcase_add_test(tests, html_command_keeps_each_hyphenated_word_in_one_element);
+	tcase_add_test(tests, only_a_cluster_id_gets_the_name_of_its_cluster);
 	tcase_add_test(tests, html_escapes_the_title_and_forbids_scripts);
 	tcase_add_test(tests, markdown_code_span_uses_more_backticks_than_its_content);
 	tcase_add_test(tests, markdown_keeps_punctuation_outside_of_code_spans);
