@@ -180,8 +180,8 @@ static void conclude(struct command_context *context, const struct args *args,
 	if (comparison->count > 0 && !output_is_text(args))
 		context_hint_after(context,
 		    has_fix(comparison)
-			? "For a report with the commands that resolve the differences, add '--output text'"
-			: "For a report that explains the differences, add '--output text'");
+			? "For a report with the commands that resolve the differences, add '--output text' or set LOCALHSM_OUTPUT=text"
+			: "For a report that explains the differences, add '--output text' or set LOCALHSM_OUTPUT=text");
 	else if (has_fix(comparison))
 		context_hint_after(context,
 		    "Run the suggested commands in order, and then compare the clusters again");
@@ -223,15 +223,13 @@ const struct command command_compare = {
 	"values, and mutual TLS settings. It reads every HSM directly, so no login is needed. "
 	"Nothing is written to the audit log. Password hashes and key material are never shown. "
 	"HSM types and cluster modes are not compared.\n\n"
-	"For each difference, the output suggests a cloudhsm-cli command or explains why there is "
+	"For each difference, the output shows the cloudhsm-cli commands that fix it, or explains why there are "
 	"none. Most suggested commands change the destination. A suggested command changes the "
 	"source only to repair inconsistent HSMs or to unlock a user. The output shows which user "
 	"must run each suggested command. If a cluster uses quorum authentication, you might also "
 	"need to get approvals.\n\n"
-	"Run the suggested commands in the order shown. If the same command appears several "
-	"times, run it only once. Then compare the clusters again. Repeat these steps until no "
-	"more commands are suggested, because some fixes depend on others. For example, a user "
-	"must exist before that user's keys can be copied.\n\n"
+	"Run the commands in the order shown, and then compare the clusters again, because one fix "
+	"can make another possible.\n\n"
 	"Without --check, the exit status is 0 even if the clusters differ.",
     .details =
 	"If the clusters are clones, keys are matched by key reference. Otherwise, keys are "
@@ -255,7 +253,9 @@ const struct command command_compare = {
 	"In the JSON output, the 'name' field identifies the user, key, service, or trust anchor "
 	"that differs. The 'source' and 'destination' fields contain the two values that were "
 	"compared. The 'member' field gives more detail, such as the name of an attribute. The "
-	"'run-by' field names the key owner who must run the command. If keys are matched by "
+	"'command' field is the first command of the fix, 'next-commands' lists the commands that "
+	"complete it, and 'explanation' says why they are needed. The 'run-by' field names the key "
+	"owner who must run a command. If keys are matched by "
 	"material, 'destination-key-reference' identifies the key on the destination. The "
 	"'paired-keys' field is the number of matched keys, and 'paired-by' shows how they were "
 	"matched.\n\n"
@@ -268,8 +268,8 @@ const struct command command_compare = {
 	"'sharee' means that the two clusters don't share the key with the same users. If cluster "
 	"settings differ, 'kind' is 'quorum-value', 'trust-anchor', or 'mtls'. The value "
 	"'unknown' means that data needed for the comparison is missing.\n\n"
-	"To print only the commands, pipe the JSON output to jq -r '.data.differences[].command "
-	"// empty'. You can paste the suggested commands into 'cloudhsm-cli interactive', bash, "
+	"To print only the commands, pipe the JSON output to jq -r '.data.differences[] | .. | "
+	".command? // empty'. If a command appears several times, run it only once. You can paste the suggested commands into 'cloudhsm-cli interactive', bash, "
 	"or zsh. Labels that contain line breaks or invisible characters use $'...' quoting, "
 	"which dash and other plain POSIX shells don't support.",
     .options = options,

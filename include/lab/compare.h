@@ -87,9 +87,8 @@ enum difference_kind {
 const char *difference_kind_name(enum difference_kind kind);
 
 /*
- * The cloudhsm-cli command that is suggested to fix a difference. If the fix takes several
- * commands, only the first is suggested. No suggested command undoes an earlier one, so the user
- * can keep comparing and fixing until no more commands are suggested.
+ * A cloudhsm-cli command that is suggested to fix a difference. No suggested command undoes an
+ * earlier one, so the user can keep comparing and fixing until no more commands are suggested.
  */
 enum fix {
 	FIX_NONE, /* No command can currently fix the difference. */
@@ -110,6 +109,14 @@ enum fix {
 	FIX_KEY_SET_ATTRIBUTE,
 	FIX_KEY_SHARE,
 	FIX_KEY_UNSHARE,
+};
+
+/* A command that can run only after an earlier one. The fields are as in struct difference. */
+struct later_fix {
+	enum fix fix;
+	bool changes_source;
+	enum user_role role;
+	const char *owner;
 };
 
 struct difference {
@@ -140,6 +147,14 @@ struct difference {
 	/* True if the command changes the source cluster instead of the destination cluster. */
 	bool changes_source;
 	enum user_role role; /* The user's role, for commands that manage a user. */
+	/*
+	 * The commands that complete the repair after 'fix'. If 'fix' is FIX_NONE, they depend on
+	 * the later commands of an earlier difference. No 'fix' depends on a later command, so a
+	 * script can ignore these commands and compare again.
+	 */
+	const struct later_fix *later;
+	size_t n_later;
+	const char *explanation; /* Sentences that say why the commands are needed, or NULL. */
 };
 
 struct comparison {
@@ -220,6 +235,10 @@ MUST_CHECK int compare_clusters(struct estate *estate, const struct compare_requ
  */
 void compare_fix_line(const struct difference *difference, const char *source_id,
     const char *destination_id, struct bytes *line);
+
+/* Like compare_fix_line(), but for one of the difference's later commands. */
+void compare_later_line(const struct difference *difference, const struct later_fix *later,
+    const struct compare_request *request, struct bytes *line);
 
 /* compare_reply declares the JSON fields that compare_write_json() adds to an open object. */
 extern const struct reply_node compare_reply;

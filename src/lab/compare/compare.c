@@ -54,35 +54,30 @@ static bool is_limited(const struct compared_cluster *side)
 	return false;
 }
 
-static enum side changed_side(const struct difference *difference)
-{
-	return difference->changes_source ? SIDE_SOURCE : SIDE_DESTINATION;
-}
-
 /* Replicating takes both sides: what is on one HSM less may not be read, either. */
 static const struct inventory_hsm *find_faulty(
-    const struct compare *compare, const struct difference *difference)
+    const struct compare *compare, enum fix fix, enum side changed)
 {
-	bool takes_both =
-	    difference->fix == FIX_USER_REPLICATE || difference->fix == FIX_KEY_REPLICATE;
+	bool takes_both = fix == FIX_USER_REPLICATE || fix == FIX_KEY_REPLICATE;
 	const struct inventory_hsm *faulty = NULL;
 
 	for (enum side side = SIDE_SOURCE; !faulty && side < SIDES; side++) {
-		if (takes_both || side == changed_side(difference))
+		if (takes_both || side == changed)
 			faulty = inventory_faulty_hsm(&compare->sides[side].cluster);
 	}
 	return faulty;
 }
 
 /* Why no command would do as things are, whatever it is; NULL where one does. */
-static const char *ask_clusters(const struct compare *compare, const struct difference *difference)
+static const char *ask_clusters(const struct compare *compare, enum fix fix, bool changes_source)
 {
-	const struct inventory_hsm *faulty = find_faulty(compare, difference);
-	const char *doubt = compare_doubt_fix(compare, difference->fix);
+	const enum side changed = changes_source ? SIDE_SOURCE : SIDE_DESTINATION;
+	const struct inventory_hsm *faulty = find_faulty(compare, fix, changed);
+	const char *doubt = compare_doubt_fix(compare, fix);
 
 	if (doubt)
 		return doubt;
-	if (is_limited(&compare->sides[changed_side(difference)]))
+	if (is_limited(&compare->sides[changed]))
 		return error_text(ERR_LIMITED_WRITE);
 	if (!faulty)
 		return NULL;
@@ -109,7 +104,10 @@ void compare_add(struct compare *compare, const struct difference *difference)
 	const char *refusal = NULL;
 
 	if (!compare->is_apart && difference->fix != FIX_NONE)
-		refusal = ask_clusters(compare, difference);
+		refusal = ask_clusters(compare, difference->fix, difference->changes_source);
+	/* A repair is suggested only as a whole, so that nothing is deleted that can't be replaced. */
+	for (size_t i = 0; !compare->is_apart && !refusal && i < difference->n_later; i++)
+		refusal = ask_clusters(compare, difference->later[i].fix, difference->later[i].changes_source);
 	*added = *difference;
 	added->name = pool_text(pool, difference->name);
 	added->label = pool_text(pool, difference->label);
@@ -120,6 +118,10 @@ void compare_add(struct compare *compare, const struct difference *difference)
 	added->fix = refusal || compare->is_apart ? FIX_NONE : difference->fix;
 	added->owner = is_for_owner(added) ? pool_text(pool, difference->owner) : NULL;
 	added->reason = refusal ? refusal : pool_text(pool, has_reason ? difference->reason : NULL);
+	if (refusal || compare->is_apart) {
+		added->n_later = 0;
+		added->explanation = NULL;
+	}
 }
 
 /* Quorum values */

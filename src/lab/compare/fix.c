@@ -110,3 +110,14 @@ void compare_fix_line(const struct difference *difference, const char *source_id
 	else if (changed)
 		quoted_append_words(line, "--cluster-id", changed);
 }
+
+void compare_later_line(const struct difference *difference, const struct later_fix *later,
+    const struct compare_request *request, struct bytes *line)
+{
+	struct difference step = *difference;
+
+	step.fix = later->fix;
+	step.changes_source = later->changes_source;
+	step.role = later->role;
+	compare_fix_line(&step, request->source_id, request->destination_id, line);
+}

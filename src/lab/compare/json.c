@@ -12,6 +12,12 @@ size_t compare_count_unknown(const struct comparison *comparison)
 	return count;
 }
 
+#define LATER_COLUMNS(X, IF)                                                                       \
+	X(APPENDED, "command", compare_later_line(row, later, request, &text))                     \
+	IF(later->owner, TEXT, "run-by", later->owner)
+JSON_ROW(put_later, LATER_COLUMNS, const struct difference *row, const struct later_fix *later,
+    const struct compare_request *request)
+
 #define DIFFERENCE_COLUMNS(X, IF)                                                                  \
 	X(TEXT, "kind", difference_kind_name(row->kind))                                           \
 	X(TEXT, "name", row->name)                                                                 \
@@ -24,6 +30,9 @@ size_t compare_count_unknown(const struct comparison *comparison)
 	IF(row->fix != FIX_NONE, APPENDED, "command",                                              \
 	    compare_fix_line(row, request->source_id, request->destination_id, &text))             \
 	IF(row->owner, TEXT, "run-by", row->owner)                                                 \
+	IF(row->n_later > 0, LIST, "next-commands", EACH(row->n_later), put_later, row,            \
+	    &row->later[i], request)                                                               \
+	X(NONEMPTY, "explanation", row->explanation)                                               \
 	IF(row->reason, TEXT, "reason", row->reason)
 JSON_ROW(put_difference, DIFFERENCE_COLUMNS, const struct difference *row,
     const struct compare_request *request)

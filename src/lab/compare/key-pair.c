@@ -81,7 +81,8 @@ static int check_hsm_deletion(struct compare *compare, const struct key_object *
 	} else if (!refusal->code && !compare->deletes_last_copies) {
 		error_raisef(refusal, ERR_LAB,
 		    "Deleting this key would destroy the last copy of its key material, which "
-		    "exists only on the destination");
+		    "exists only on the destination. To keep the key, copy it to the source. If "
+		    "nobody needs the key, compare the clusters again with --delete");
 	}
 	return rc;
 }
@@ -178,11 +179,22 @@ static void report_unknown(const struct merged_pair *pair, const char *name,
 	report(pair, &difference, FIX_NONE, reason);
 }
 
+static bool are_users_ready_later(const struct compare *compare, const struct key_view *key)
+{
+	bool are_ready = compare_is_ready_later(compare, key->owner);
+
+	for (size_t i = 0; i < key->n_sharees; i++)
+		are_ready &= compare_is_ready_later(compare, key->sharees[i].username);
+	return are_ready;
+}
+
 static int report_absence(const struct merged_pair *pair, const char *name,
     const struct key_object *key, struct error *err)
 {
+	static const struct later_fix replication = {.fix = FIX_KEY_REPLICATE};
 	struct error refusal = ERROR_INIT;
 	struct difference difference = {
+	    .later = &replication,
 	    .kind = DIFFERENCE_KEY,
 	    .name = name,
 	    .label = key->view.label,
@@ -202,7 +214,9 @@ static int report_absence(const struct merged_pair *pair, const char *name,
 	if (!refusal.code && !pair->compare->is_apart)
 		rc = compare_check_replication(
 		    pair->compare, SIDE_DESTINATION, key, false, &refusal, err);
-	if (rc == 0 && !refusal.code)
+	if (refusal.cause == CAUSE_USER_ABSENT && are_users_ready_later(pair->compare, &key->view))
+		difference.n_later = 1;
+	if (rc == 0 && (!refusal.code || difference.n_later > 0))
 		count_copy(pair->compare, SIDE_DESTINATION, &key->view);
 	report(pair, &difference, FIX_KEY_REPLICATE, &refusal);
 	return rc;
@@ -381,6 +395,8 @@ static int compare_both(const struct merged_pair *pair, const char *name,
 	difference.owner = destination->view.owner;
 	if (!is_replaced && !exchange.is_due)
 		return report_coverage(pair, name, SIDE_DESTINATION, source, err);
+	if (!exchange.refusal.code)
+		compare_complete_replacement(&difference);
 	report(pair, &difference, FIX_KEY_DELETE, &exchange.refusal);
 	return 0;
 }

@@ -27,7 +27,20 @@ struct key_difference {
 	const char *member, *source, *destination;
 	enum fix fix;
 	const char *reason; /* why there is none, in place of the exchange's refusal */
+	bool is_shared_later; /* True if the key can be shared once the user has been repaired. */
 };
+
+void compare_complete_replacement(struct difference *difference)
+{
+	static const struct later_fix replication = {.fix = FIX_KEY_REPLICATE};
+
+	difference->later = &replication;
+	difference->n_later = 1;
+	difference->explanation =
+	    "The destination's key can't be changed to match, and 'key replicate' can't overwrite "
+	    "a key. The key must therefore be deleted from the destination and replicated again. "
+	    "Applications can't use it there between the two commands.";
+}
 
 static bool is_replaced(const struct object_pair *pair)
 {
@@ -61,6 +74,16 @@ static void tell(struct object_pair *pair, const struct key_difference *differen
 		told.reason = difference->reason && !pair->exchange->is_held
 				  ? difference->reason
 				  : compare_reason(&pair->exchange->refusal);
+	if (is_replaced(pair)) {
+		compare_complete_replacement(&told);
+	} else if (!stays && difference->is_shared_later) {
+		struct pool *pool = &pair->compare->found->pool;
+		struct later_fix *sharing = NULL;
+
+		*POOL_ADD(pool, sharing, told.n_later) =
+		    (struct later_fix){.fix = FIX_KEY_SHARE, .owner = pool_text(pool, told.owner)};
+		told.later = sharing;
+	}
 	compare_add(pair->compare, &told);
 }
 
@@ -216,6 +239,9 @@ static int share(struct object_pair *pair, struct key_difference *difference, st
 
 	if (!compare_is_ready(pair->compare, SIDE_DESTINATION, difference->member)) {
 		difference->reason = "Before you can share the key with this user, the user must be a crypto user on every HSM in the destination cluster";
+		difference->is_shared_later = compare_is_ready_later(pair->compare, difference->member) &&
+					      strcmp(difference->member, pair->b->view.owner) != 0 &&
+					      pair->changed.view.n_sharees < KEY_SHAREES_MAX;
 		return 0;
 	}
 	if (strcmp(difference->member, pair->b->view.owner) == 0) {

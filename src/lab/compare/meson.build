@@ -11,6 +11,7 @@ sources = files(
   'material.c',
   'mtls.c',
   'page.c',
+  'repair.c',
   'request.c',
   'step.c',
   'twin-keys.c',

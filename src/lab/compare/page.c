@@ -5,48 +5,60 @@
 #include "lab/compare.h"
 
 #include "base/plural.h"
+#include "base/text.h"
 #include "lab/document/page.h"
 
 #include <stdio.h>
 #include <string.h>
 
 /*
- * The heading for each type of difference. The name of the user, key, or service is inserted
- * between 'subject' and 'text'.
+ * The words for each type of difference. In a heading, the name of the user, key, or service is
+ * inserted between 'subject' and 'text'. 'title' names the type's row in the summary table.
  */
 static const struct heading {
-	const char *subject, *text;
+	const char *subject, *text, *title;
 } headings[] = {
-    [DIFFERENCE_QUORUM_VALUE] = {"Service", "the quorum values differ"},
-    [DIFFERENCE_USER_COVERAGE] = {"User", "the user is inconsistent across a cluster's HSMs"},
-    [DIFFERENCE_USER] = {"User", "the user exists on only one cluster"},
-    [DIFFERENCE_ROLE] = {"User", "the roles differ"},
-    [DIFFERENCE_LOCKED] = {"User", "the lock status differs"},
-    [DIFFERENCE_PASSWORD] = {"User", "the password hashes differ"},
-    [DIFFERENCE_MFA] = {"User", "the MFA settings differ"},
-    [DIFFERENCE_QUORUM] = {"User", "the registered quorum signing keys differ"},
-    [DIFFERENCE_KEY] = {"Key", "the key exists on only one cluster"},
-    [DIFFERENCE_MATERIAL] = {"Key", "the key material differs"},
-    [DIFFERENCE_OWNER] = {"Key", "the owners differ"},
-    [DIFFERENCE_ATTRIBUTE] = {"Key", "an attribute differs"},
-    [DIFFERENCE_SHAREE] = {"Key", "the sharing settings differ"},
-    [DIFFERENCE_KEY_QUORUM_VALUE] = {"Key", "the quorum values differ"},
-    [DIFFERENCE_KEY_COVERAGE] = {"Key", "the key is inconsistent across a cluster's HSMs"},
-    [DIFFERENCE_TRUST_ANCHOR] = {"Trust anchor", "at least one HSM is missing the trust anchor"},
-    [DIFFERENCE_MTLS] = {"Mutual TLS", "the enforcement levels differ"},
+    [DIFFERENCE_QUORUM_VALUE] = {"Service", "the quorum values differ", "Service quorum values"},
+    [DIFFERENCE_USER_COVERAGE] = {"User", "the user is inconsistent across a cluster's HSMs",
+	"Inconsistent users"},
+    [DIFFERENCE_USER] = {"User", "the user exists only on the source", "Users only on the source"},
+    [DIFFERENCE_ROLE] = {"User", "the roles differ", "Roles"},
+    [DIFFERENCE_LOCKED] = {"User", "the lock status differs", "Locked users"},
+    [DIFFERENCE_PASSWORD] = {"User", "the password hashes differ", "Password hashes"},
+    [DIFFERENCE_MFA] = {"User", "the MFA settings differ", "MFA settings"},
+    [DIFFERENCE_QUORUM] = {"User", "the registered quorum signing keys differ",
+	"Quorum signing keys"},
+    [DIFFERENCE_KEY] = {"Key", "the key exists only on the source", "Keys only on the source"},
+    [DIFFERENCE_MATERIAL] = {"Key", "the key material differs", "Key material"},
+    [DIFFERENCE_OWNER] = {"Key", "the owners differ", "Key owners"},
+    [DIFFERENCE_ATTRIBUTE] = {"Key", "an attribute differs", "Key attributes"},
+    [DIFFERENCE_SHAREE] = {"Key", "the sharing settings differ", "Key sharing"},
+    [DIFFERENCE_KEY_QUORUM_VALUE] = {"Key", "the quorum values differ", "Key quorum values"},
+    [DIFFERENCE_KEY_COVERAGE] = {"Key", "the key is inconsistent across a cluster's HSMs",
+	"Inconsistent keys"},
+    [DIFFERENCE_TRUST_ANCHOR] = {"Trust anchor", "at least one HSM is missing the trust anchor",
+	"Trust anchors"},
+    [DIFFERENCE_MTLS] = {"Mutual TLS", "the enforcement levels differ", "Mutual TLS"},
+    [DIFFERENCE_UNKNOWN] = {"Cluster", "can't be fully compared", "Not fully compared"},
 };
 
 static struct heading heading_of(const struct difference *difference)
 {
 	static const char *const about_users[] = {"user", "mfa", "quorum"};
-	struct heading heading = {difference->label ? "Key" : "Cluster", "can't be fully compared"};
+	const bool is_extra = strcmp(difference->source, "absent") == 0;
+	struct heading heading = headings[difference->kind];
 
-	if (difference->kind != DIFFERENCE_UNKNOWN)
-		return headings[difference->kind];
-	for (size_t i = 0; i < ARRAY_LENGTH(about_users); i++) {
-		if (strcmp(difference->member, about_users[i]) == 0)
-			heading.subject = "User";
-	}
+	if (difference->kind == DIFFERENCE_USER && is_extra)
+		return (struct heading){"User", "the user exists only on the destination",
+		    "Users only on the destination"};
+	if (difference->kind == DIFFERENCE_KEY && is_extra)
+		return (struct heading){"Key", "the key exists only on the destination",
+		    "Keys only on the destination"};
+	if (difference->label)
+		heading.subject = "Key";
+	else if (difference->kind == DIFFERENCE_UNKNOWN &&
+		 text_is_among(difference->member, about_users, ARRAY_LENGTH(about_users)))
+		heading.subject = "User";
 	return heading;
 }
 
@@ -87,7 +99,7 @@ struct compare_summary compare_summary(const struct comparison *comparison)
 
 static void put_fact(struct page *page, const char *term, const char *text)
 {
-	if (!text)
+	if (!text || *text == '\0')
 		return;
 	page_say_visible(page, text);
 	page_fact(page, term);
@@ -98,7 +110,7 @@ static void put_heading(struct page *page, const struct difference *difference)
 	const struct heading heading = heading_of(difference);
 
 	page_say(page, "%s ", heading.subject);
-	page_quote(page, difference->name);
+	page_quote_cluster(page, difference->name);
 	if (difference->label && difference->label[0] != '\0') {
 		page_say(page, " (");
 		page_quote(page, difference->label);
@@ -113,25 +125,124 @@ static void put_heading(struct page *page, const struct difference *difference)
 	page_end_block(page, PAGE_SUBHEADING);
 }
 
-static void put_difference(
-    struct page *page, const struct difference *difference, const struct compare_request *request)
+/* Writes one command, and the user who runs it unless that user ran the previous command. */
+static void put_command(struct page *page, const struct difference *difference,
+    const struct later_fix *step, const struct later_fix *previous,
+    const struct compare_request *request)
 {
 	struct bytes command = BYTES_INIT;
 
-	put_heading(page, difference);
-	put_fact(page, "Source", difference->source);
-	put_fact(page, "Destination", difference->destination);
-	put_fact(page, "Matched to", difference->destination_reference);
-	put_fact(page, "Note", difference->reason);
-	if (difference->fix == FIX_NONE)
-		return;
-	put_fact(page, "Run as", difference->owner ? difference->owner : "an admin");
+	if (!previous || !step->owner != !previous->owner)
+		put_fact(page, "Run as", step->owner ? step->owner : "an admin");
 	bytes_append_text(&command, "cloudhsm-cli");
-	compare_fix_line(difference, request->source_id, request->destination_id, &command);
+	compare_later_line(difference, step, request, &command);
 	page_quote_command(page, bytes_text(&command));
-	page_fact(page, "Fix");
+	page_fact(page, previous ? "Then" : "Fix");
 	page->out->failed = page->out->failed || command.failed;
 	bytes_done(&command);
+}
+
+/* Returns true if an earlier difference of the same user or key has the same commands. */
+static bool is_repeated(const struct comparison *comparison, const struct difference *difference)
+{
+	const enum fix fix = difference->fix;
+
+	if (fix == FIX_NONE || fix == FIX_KEY_SET_ATTRIBUTE || fix == FIX_KEY_SHARE ||
+	    fix == FIX_KEY_UNSHARE)
+		return false;
+	for (const struct difference *at = difference;
+	     at > comparison->differences && strcmp(at[-1].name, difference->name) == 0; at--) {
+		if (at[-1].fix == fix && at[-1].changes_source == difference->changes_source)
+			return true;
+	}
+	return false;
+}
+
+static void put_repair(
+    struct page *page, const struct difference *difference, const struct compare_request *request)
+{
+	const struct later_fix first = {
+	    difference->fix, difference->changes_source, difference->role, difference->owner};
+	const struct later_fix *previous = first.fix != FIX_NONE ? &first : NULL;
+
+	put_fact(page, "Why", difference->explanation);
+	if (previous)
+		put_command(page, difference, &first, NULL, request);
+	for (size_t i = 0; i < difference->n_later; i++) {
+		put_command(page, difference, &difference->later[i], previous, request);
+		previous = &difference->later[i];
+	}
+}
+
+/* Writes one cluster's value. The value of an attribute, such as a label, is the user's text. */
+static void put_value(
+    struct page *page, const struct difference *difference, const char *term, const char *value)
+{
+	if (difference->kind == DIFFERENCE_ATTRIBUTE)
+		page_quote(page, value);
+	else
+		page_say_visible(page, value);
+	page_fact(page, term);
+}
+
+static void put_difference(struct page *page, const struct comparison *comparison,
+    const struct difference *difference, const struct compare_request *request)
+{
+	put_heading(page, difference);
+	if (difference->kind != DIFFERENCE_PASSWORD && difference->kind != DIFFERENCE_MATERIAL) {
+		put_value(page, difference, "Source", difference->source);
+		put_value(page, difference, "Destination", difference->destination);
+	}
+	put_fact(page, "Matched to", difference->destination_reference);
+	put_fact(page, "Note", difference->reason);
+	if (is_repeated(comparison, difference))
+		put_fact(page, "Fix", "The commands above also fix this difference.");
+	else
+		put_repair(page, difference, request);
+}
+
+/* The differences that share a row of the summary table. */
+struct summary_row {
+	const struct difference *first, *last;
+	size_t count, n_items;
+};
+
+static void put_summary_row(struct page *page, const struct summary_row *row)
+{
+	const struct difference *first = row->first;
+
+	page_put(page, PAGE_CELL, "%s", heading_of(first).title);
+	page_put(page, PAGE_CELL, "%zu", row->count);
+	page_quote(page, first->label && first->label[0] != '\0' ? first->label : first->name);
+	page_put(page, PAGE_CELL, "%s", plural_and_more(row->n_items, 1).text);
+}
+
+/* Writes one row for each type of difference, in the order of their first appearance. */
+static void put_summary_table(struct page *page, const struct comparison *comparison)
+{
+	static const char *const heads[] = {"Difference", "Count", "Affects"};
+	struct summary_row rows[ARRAY_LENGTH(headings) + 2] = {{NULL}};
+
+	if (comparison->count <= (page->form == PAGE_TEXT ? 1U : 0U))
+		return;
+	for (size_t i = 0; i < comparison->count; i++) {
+		const struct difference *difference = &comparison->differences[i];
+		const char *title = heading_of(difference).title;
+		struct summary_row *row = rows;
+
+		while (row->first && strcmp(heading_of(row->first).title, title) != 0)
+			row++;
+		row->n_items += !row->first || strcmp(row->last->name, difference->name) != 0;
+		row->first = row->first ? row->first : difference;
+		row->last = difference;
+		row->count++;
+	}
+	page_section(page, "summary");
+	page_table(page, heads, ARRAY_LENGTH(heads));
+	for (size_t i = 0; i < ARRAY_LENGTH(rows) && rows[i].first; i++)
+		put_summary_row(page, &rows[i]);
+	page_end_table(page);
+	page_end_section(page);
 }
 
 static bool suggests(const struct comparison *comparison, bool only_key_deletion)
@@ -153,10 +264,10 @@ static void put_banner(
 	page_say(page, "%s", compare_summary(comparison).text);
 	page_banner(page, differs ? PAGE_BAD : comparison->count > 0 ? PAGE_WARNING : PAGE_GOOD);
 	page_say(page, "The source is ");
-	page_quote(page, request->source_id);
+	page_quote_cluster(page, request->source_id);
 	page_say(page, "%s. ", request->source_estate ? " in the snapshot" : "");
 	page_say(page, "The destination is ");
-	page_quote(page, request->destination_id);
+	page_quote_cluster(page, request->destination_id);
 	page_say(page, ". ");
 	page_say(
 	    page, "The clusters have %zu %s in common. ", COUNTED(comparison->paired_keys, "key"));
@@ -183,11 +294,15 @@ void compare_write_page(struct bytes *out, const struct comparison *comparison,
 	/*
 	 * Put the summary first in a file, but last on a terminal, where earlier lines scroll away.
 	 */
-	if (!page.is_screen)
+	if (!page.is_screen) {
 		put_banner(&page, comparison, request);
+		put_summary_table(&page, comparison);
+	}
 	for (size_t i = 0; i < comparison->count; i++)
-		put_difference(&page, &comparison->differences[i], request);
-	if (page.is_screen)
+		put_difference(&page, comparison, &comparison->differences[i], request);
+	if (page.is_screen) {
+		put_summary_table(&page, comparison);
 		put_banner(&page, comparison, request);
+	}
 	page_end(&page);
 }

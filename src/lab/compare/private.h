@@ -34,6 +34,8 @@ enum side { SIDE_SOURCE, SIDE_DESTINATION, SIDES };
 struct key_holder {
 	const char *name;
 	bool is_ready[SIDES];
+	/* True if the user is ready on the destination once the later commands have run too. */
+	bool is_ready_later;
 };
 
 /*
@@ -227,6 +229,8 @@ struct user_pair {
 	const char *name;
 	/* For each cluster, true if 'user replicate' could copy this user from that cluster. */
 	bool is_copyable[SIDES];
+	/* True if the cluster has the user now. 'merged' can describe a predicted state instead. */
+	bool is_stored[SIDES];
 };
 /* Returns true if the user exists and is identical on every HSM in the cluster. */
 bool user_pair_is_full(const struct user_pair *pair, enum side side);
@@ -259,6 +263,19 @@ struct user_step {
 };
 MUST_CHECK int compare_find_step(struct user_pair *pair, struct user_step *step, struct error *err);
 
+/* All the commands to suggest for one user. The pointers are owned by the comparison's pool. */
+struct user_repair {
+	struct user_step first;
+	struct later_fix *later;
+	size_t n_later;
+	unsigned later_fixes; /* Like 'first.fixes', but for the later commands. */
+	bool adds_key_holder; /* True if the user ends up able to own keys on the destination. */
+	const char *explanation;
+};
+/* Fills in 'repair', which must be zero-initialized. */
+MUST_CHECK int compare_find_repair(
+    struct user_pair *pair, struct user_repair *repair, struct error *err);
+
 /*
  * Compares the source's users or, if 'extra' is true, the users that exist only on the destination.
  * Compare the extra users after the keys, because their keys must be deleted first.
@@ -269,6 +286,8 @@ MUST_CHECK int compare_users(struct compare *compare, bool extra, struct error *
  * commands have run. Call this only after compare_users().
  */
 bool compare_is_ready(const struct compare *compare, enum side side, const char *name);
+/* Like compare_is_ready() for the destination, but assumes that the later commands have run. */
+bool compare_is_ready_later(const struct compare *compare, const char *name);
 
 /* Matches the keys of the two clusters, and stores the result in 'pairs'. */
 MUST_CHECK int compare_open_keys(struct compare *compare, struct error *err);
@@ -334,6 +353,8 @@ struct key_exchange {
 	bool is_held;
 	struct key_doubt doubt;
 };
+/* Adds the later command that replicates a key after its deletion, and the reason for both. */
+void compare_complete_replacement(struct difference *difference);
 /*
  * Reports the differences between source key 'a' and destination key 'b'. Sets *is_gone to true if
  * the suggested fix is to delete 'b' so that 'a' can be replicated.

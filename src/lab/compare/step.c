@@ -16,7 +16,7 @@
  */
 static int64_t users_to_come(const struct user_pair *pair, enum side side)
 {
-	return pair->merged[side] ? (int64_t)pair->compare->missing_users - 1
+	return pair->is_stored[side] ? (int64_t)pair->compare->missing_users - 1
 				  : (int64_t)pair->compare->sides[side].new_users;
 }
 
@@ -76,6 +76,7 @@ static int ask_copies(struct user_pair *pair, struct error *err)
 	for (enum side i = SIDE_SOURCE; i < SIDES && rc == 0; i++) {
 		struct error refusal = ERROR_INIT;
 
+		pair->is_copyable[i] = false;
 		if (!pair->merged[i] || !user_pair_is_full(pair, i))
 			continue;
 		rc = ask_copy(pair, i, &refusal, err);

@@ -6,12 +6,14 @@
 #include <string.h>
 
 /* Why there is no command for a difference of which the step is not the first. */
-static const char *reason_of(const struct user_step *step, enum difference_kind kind)
+static const char *reason_of(const struct user_repair *repair, enum difference_kind kind)
 {
-	if (step->reason)
-		return step->reason;
-	if (step->fix != FIX_NONE && kind != DIFFERENCE_PASSWORD)
-		return "First run the command that is suggested for this user. Then compare the clusters again";
+	if (repair->first.reason)
+		return repair->first.reason;
+	if ((repair->later_fixes >> kind) & 1U)
+		return "The commands that are suggested for this user also fix this difference";
+	if (repair->first.fix != FIX_NONE && kind != DIFFERENCE_PASSWORD)
+		return "First run the commands that are suggested for this user. Then compare the clusters again";
 	switch ((int)kind) {
 	case DIFFERENCE_PASSWORD:
 		return "The stored password hashes differ, which is harmless if the user has the same password on both clusters. To make the hashes match, you would have to delete the user and then run 'user replicate'. However, deleting this user could destroy keys or lock you out of the cluster";
@@ -25,9 +27,10 @@ static const char *reason_of(const struct user_step *step, enum difference_kind 
 }
 
 /* Something of the user that is as a or as b; the step is told with what it is for. */
-static void tell(const struct user_pair *pair, const struct user_step *step,
+static void tell(const struct user_pair *pair, const struct user_repair *repair,
     enum difference_kind kind, const char *a, const char *b)
 {
+	const struct user_step *step = &repair->first;
 	struct difference difference = {
 	    .kind = kind,
 	    .name = pair->name,
@@ -38,9 +41,13 @@ static void tell(const struct user_pair *pair, const struct user_step *step,
 	    .role = step->role,
 	};
 
-	if (difference.fix == FIX_NONE)
-		difference.reason = reason_of(step, kind);
-
+	if (difference.fix == FIX_NONE) {
+		difference.reason = reason_of(repair, kind);
+	} else {
+		difference.later = repair->later;
+		difference.n_later = repair->n_later;
+		difference.explanation = repair->explanation;
+	}
 	compare_add(pair->compare, &difference);
 }
 
@@ -51,13 +58,13 @@ static const char *coverage_text(const struct user_pair *pair, enum side side)
 	return coverage_name(user_pair_is_full(pair, side) ? COVERAGE_FULL : COVERAGE_INCONSISTENT);
 }
 
-static void compare_coverage(const struct user_pair *pair, const struct user_step *step)
+static void compare_coverage(const struct user_pair *pair, const struct user_repair *repair)
 {
 	const char *a = coverage_text(pair, SIDE_SOURCE);
 	const char *b = coverage_text(pair, SIDE_DESTINATION);
 
 	if (strcmp(a, "inconsistent") == 0 || strcmp(b, "inconsistent") == 0)
-		tell(pair, step, DIFFERENCE_USER_COVERAGE, a, b);
+		tell(pair, repair, DIFFERENCE_USER_COVERAGE, a, b);
 }
 
 static const char *role_text(const struct merged_user *merged)
@@ -68,15 +75,15 @@ static const char *role_text(const struct merged_user *merged)
 					       : user_role_name(merged->row.role);
 }
 
-static void compare_roles(const struct user_pair *pair, const struct user_step *step)
+static void compare_roles(const struct user_pair *pair, const struct user_repair *repair)
 {
 	const struct merged_user *a = pair->merged[SIDE_SOURCE],
 				 *b = pair->merged[SIDE_DESTINATION];
 
 	if (!a || !b)
-		tell(pair, step, DIFFERENCE_USER, role_text(a), role_text(b));
+		tell(pair, repair, DIFFERENCE_USER, role_text(a), role_text(b));
 	else if (strcmp(role_text(a), role_text(b)) != 0)
-		tell(pair, step, DIFFERENCE_ROLE, role_text(a), role_text(b));
+		tell(pair, repair, DIFFERENCE_ROLE, role_text(a), role_text(b));
 }
 
 static const char *lock_text(const struct merged_user *merged)
@@ -86,20 +93,20 @@ static const char *lock_text(const struct merged_user *merged)
 	return partition_user_is_locked(&merged->row) ? "true" : "false";
 }
 
-static void compare_locks(const struct user_pair *pair, const struct user_step *step)
+static void compare_locks(const struct user_pair *pair, const struct user_repair *repair)
 {
 	const char *a = lock_text(pair->merged[SIDE_SOURCE]);
 	const char *b = lock_text(pair->merged[SIDE_DESTINATION]);
 
 	if (strcmp(a, b) != 0)
-		tell(pair, step, DIFFERENCE_LOCKED, a, b);
+		tell(pair, repair, DIFFERENCE_LOCKED, a, b);
 }
 
 /* What stands for a password is never the same twice, unless it was copied. */
-static void compare_passwords(const struct user_pair *pair, const struct user_step *step)
+static void compare_passwords(const struct user_pair *pair, const struct user_repair *repair)
 {
 	if (pair->compare->has_passwords && !user_pair_has_same_password(pair))
-		tell(pair, step, DIFFERENCE_PASSWORD, "not shown", "not shown");
+		tell(pair, repair, DIFFERENCE_PASSWORD, "not shown", "not shown");
 }
 
 /* texts has what each side has. */
@@ -119,7 +126,7 @@ static void tell_unknown(const struct user_pair *pair, enum difference_kind kind
 }
 
 static void compare_registration(
-    const struct user_pair *pair, const struct user_step *step, enum difference_kind kind)
+    const struct user_pair *pair, const struct user_repair *repair, enum difference_kind kind)
 {
 	const struct user_row *a = &pair->merged[SIDE_SOURCE]->row;
 	const struct user_row *b = &pair->merged[SIDE_DESTINATION]->row;
@@ -130,21 +137,21 @@ static void compare_registration(
 		tell_unknown(pair, kind, (const char *[]){"enabled", "enabled"},
 		    "The inventory doesn't show whether the user registered the same signing key on both clusters");
 	else if (in_a != in_b)
-		tell(pair, step, kind, in_a ? "enabled" : "none", in_b ? "enabled" : "none");
+		tell(pair, repair, kind, in_a ? "enabled" : "none", in_b ? "enabled" : "none");
 	else if (in_a && !pair->compare->has_other_keys && !user_pair_has_same_key(pair))
-		tell(pair, step, kind, "enabled", "enabled with another key");
+		tell(pair, repair, kind, "enabled", "enabled with another key");
 }
 
-static void tell_all(const struct user_pair *pair, const struct user_step *step)
+static void tell_all(const struct user_pair *pair, const struct user_repair *repair)
 {
-	compare_coverage(pair, step);
-	compare_roles(pair, step);
+	compare_coverage(pair, repair);
+	compare_roles(pair, repair);
 	if (!pair->merged[SIDE_SOURCE] || !pair->merged[SIDE_DESTINATION])
 		return;
-	compare_locks(pair, step);
-	compare_passwords(pair, step);
-	compare_registration(pair, step, DIFFERENCE_MFA);
-	compare_registration(pair, step, DIFFERENCE_QUORUM);
+	compare_locks(pair, repair);
+	compare_passwords(pair, repair);
+	compare_registration(pair, repair, DIFFERENCE_MFA);
+	compare_registration(pair, repair, DIFFERENCE_QUORUM);
 }
 
 /* What comes of the step */
@@ -195,8 +202,9 @@ static bool approves(const struct user_pair *pair, const struct user_step *step)
 	       merged->other_role == ROLE_NONE && !merged->registration_differs;
 }
 
-static void note(const struct user_pair *pair, const struct user_step *step)
+static void note(const struct user_pair *pair, const struct user_repair *repair)
 {
+	const struct user_step *step = &repair->first;
 	struct compare *compare = pair->compare;
 	struct key_holder *holder =
 	    POOL_ADD(&compare->found->pool, compare->holders, compare->n_holders);
@@ -204,8 +212,9 @@ static void note(const struct user_pair *pair, const struct user_step *step)
 	holder->name = pair->name;
 	for (enum side i = SIDE_SOURCE; i < SIDES; i++)
 		holder->is_ready[i] = is_ready(pair, step, i);
+	holder->is_ready_later = holder->is_ready[SIDE_DESTINATION] || repair->adds_key_holder;
 	compare->approvers += approves(pair, step);
-	compare->has_more = compare->has_more || step->has_more;
+	compare->has_more = compare->has_more || step->has_more || repair->n_later > 0;
 }
 
 static int by_holder(const void *name, const void *holder)
@@ -213,12 +222,24 @@ static int by_holder(const void *name, const void *holder)
 	return strcmp(name, ((const struct key_holder *)holder)->name);
 }
 
+static const struct key_holder *find_holder(const struct compare *compare, const char *name)
+{
+	return array_find(
+	    name, compare->holders, compare->n_holders, sizeof(*compare->holders), by_holder);
+}
+
 bool compare_is_ready(const struct compare *compare, enum side side, const char *name)
 {
-	const struct key_holder *holder = array_find(
-	    name, compare->holders, compare->n_holders, sizeof(*compare->holders), by_holder);
+	const struct key_holder *holder = find_holder(compare, name);
 
 	return holder && holder->is_ready[side];
+}
+
+bool compare_is_ready_later(const struct compare *compare, const char *name)
+{
+	const struct key_holder *holder = find_holder(compare, name);
+
+	return holder && holder->is_ready_later;
 }
 
 /* Why nothing can be said of the user, or NULL. Fills texts with what each side has. */
@@ -237,20 +258,21 @@ static const char *find_doubt(const struct user_pair *pair, const char *texts[SI
 
 static int compare_pair(struct user_pair *pair, struct error *err)
 {
-	struct user_step step = {.fix = FIX_NONE};
+	struct user_repair repair = {.first.fix = FIX_NONE};
+	const struct user_step *step = &repair.first;
 	const char *texts[SIDES], *doubt = find_doubt(pair, texts);
-	int rc = pair->compare->is_apart || doubt ? 0 : compare_find_step(pair, &step, err);
+	int rc = pair->compare->is_apart || doubt ? 0 : compare_find_repair(pair, &repair, err);
 
 	if (rc != 0)
 		return rc;
-	pair->compare->sides[step.changed].new_users +=
-	    is_made(&step, step.changed) && !pair->merged[step.changed];
+	pair->compare->sides[SIDE_DESTINATION].new_users +=
+	    !pair->merged[SIDE_DESTINATION] && (is_made(step, SIDE_DESTINATION) || repair.n_later > 0);
 	if (pair->merged[SIDE_SOURCE])
-		note(pair, &step);
+		note(pair, &repair);
 	if (doubt)
 		tell_unknown(pair, DIFFERENCE_USER, texts, doubt);
 	else
-		tell_all(pair, &step);
+		tell_all(pair, &repair);
 	return 0;
 }
 
@@ -273,6 +295,8 @@ int compare_users(struct compare *compare, bool extra, struct error *err)
 			pair.merged[SIDE_SOURCE] = &source->users[i++];
 		if (order >= 0)
 			pair.merged[SIDE_DESTINATION] = &other->users[j++];
+		pair.is_stored[SIDE_SOURCE] = order <= 0;
+		pair.is_stored[SIDE_DESTINATION] = order >= 0;
 		pair.name = pair.merged[order <= 0 ? SIDE_SOURCE : SIDE_DESTINATION]->row.name;
 		if ((order > 0) == extra)
 			rc = compare_pair(&pair, err);

@@ -8,6 +8,7 @@ make the clones equal. No command may fail, and a difference that can't be fixed
 import contextlib
 import itertools
 import json
+import re
 
 import lab
 from lab import PASSWORD, LabTest
@@ -148,6 +149,34 @@ class FixingTest(LabTest):
                                         "key", "attribute", "sharee"})
         left = self.fix()
         self.assertTrue(left["equal"], left)
+
+    def test_one_comparison_gives_every_command_of_a_repair(self):
+        """Users and a key must be deleted and replicated, and other keys depend on one of those users."""
+        self.register_as(self.source, "leo", "crypto-user", "alice")
+        self.must(self.source, "leo", f"{GENERATE} leos")
+        self.must(self.source, "alice", "key share --filter attr.label=lent --username leo --role crypto-user")
+        self.must(self.source, "admin", self.drop("gus"), self.make("gus", "admin"))
+        self.must(self.destination, "alice", "key set-attribute --filter attr.label=fixed --name modifiable "
+                                             "--value false")
+        with self.lost(self.source):
+            self.must(self.source, "admin", self.make("ida"))
+        differences = self.compare()["differences"]
+        self.assertTrue(all(each["explanation"] for each in differences if " delete " in each.get("command", "")))
+        steps = {step["command"]: step.get("run-by", "admin") for each in differences
+                 for step in [each, *each.get("next-commands", [])] if "command" in step}
+        page = self.estate.run("localhsm", "compare", self.source, self.destination, "--output", "text").stdout
+        self.assertEqual(re.findall(r"(?m)^  (?:Fix|Then) +cloudhsm-cli (.*)", page), list(steps))
+        self.assertRegex(page, r"\n  Users only on the source +1 +ida\n")
+        for actor, commands in itertools.groupby(steps, steps.get):
+            self.run_commands(actor, commands)
+        self.assertEqual(self.compare()["differences"], [])
+
+    def test_user_is_not_deleted_while_it_cannot_be_replicated_again(self):
+        self.register_as(self.source, "leo", "crypto-user", "alice")
+        with self.lost(self.source):
+            [difference] = self.compare()["differences"]
+        self.assertNotIn("command", difference)
+        self.assertIn("every HSM is working", difference["reason"])
 
     def test_password_difference_of_a_key_owner_has_no_command(self):
         """For a user who owns keys, commands can fix the registered signing key, but not the password."""

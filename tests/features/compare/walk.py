@@ -41,6 +41,7 @@ class Clones:
     def __init__(self, test, source, destination):
         self.test, self.estate = test, test.estate
         self.source, self.destination = source, destination
+        self.runs_next_commands = itertools.cycle((True, False))
 
     def ask(self, name, cluster, *lines):
         """Runs the command lines as user 'name' in one cluster. Returns the responses, or None if the login fails."""
@@ -62,8 +63,13 @@ class Clones:
                                        self.destination, *words).data["differences"]
 
     def follow_once(self, differences):
-        """Runs each suggested command once, in order, as the user that 'localhsm compare' specifies."""
-        todo = {each["command"]: each.get("run-by", "admin") for each in differences if "command" in each}
+        """Runs each suggested command once, in order, as the user that 'localhsm compare' specifies.
+
+        Every other call ignores 'next-commands', as a script for an earlier release does.
+        """
+        is_whole = next(self.runs_next_commands)
+        todo = {step["command"]: step.get("run-by", "admin") for each in differences
+                for step in [each, *(each.get("next-commands", []) if is_whole else [])] if "command" in step}
         for actor, commands in itertools.groupby(todo, todo.get):
             self.run(actor, list(commands))
 
