@@ -84,7 +84,7 @@ class BaseRoute(abc.ABC):
         if self.options.mode == "rehearsal":
             notice_loaded_snapshot(self.progress, self.host, self.waiter.now())
         separate = sorted(user[0] for user, password in setup.destination_passwords.items()
-                          if password != setup.source_passwords.get(user) and self.plan.kind not in ("kms", "in-place"))
+                          if password != setup.source_passwords.get(user) and self.plan.kind not in ("in-place", "kms"))
         self.terms = Terms(self.plan, self.options, self.progress, separate, self.host.scratch, self.report)
         self.options = self.terms.options
         self.ledger = Ledger(self.plan, self.options, self.progress, self.report, self.destination_id,

@@ -9,7 +9,7 @@ import lab
 from runbook_case import MOVING, REGION, SOURCE, Inventory, RunbookTest, login
 
 READING = (r"^$|^\S+ (--version|interactive|login|quit|(user|key) '?list|cluster hsm-info)|--generate-cli-skeleton|"
-           r"^\S+ (\S+ ){1,2}(describe-|list-|get-enforcement|get-public-key)")
+           r"^\S+ (\S+ ){1,2}(describe-|list-|get-enforcement|get-public-key|get-key-policy)")
 
 
 class RoutesTest(RunbookTest):

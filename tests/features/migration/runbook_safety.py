@@ -181,6 +181,8 @@ class ResumeTest(SmallEstate):
     def test_temporary_keys_of_another_plan_are_not_migrated(self):
         self.make_plan("--to", "kms", "--filter", "attr.label=mac")
         self.migrate(status=137, env={"KILL_PATTERN": "--name trusted", "KILL_AFTER": "1"})
+        for log in self.book.glob("*.log"):  # Otherwise, 'localhsm plan' refuses to change the migration method.
+            log.unlink()
         self.plan_to_other("localhsm-migrate-user0")
         shutil.move(self.book / "state", self.estate.path("state"))
         self.assertIn("temporary keys belong to another migration", self.migrate(status=1).stdout)
