@@ -30,10 +30,6 @@ static const struct option_spec options[] = {
 	},
 };
 
-static const struct example examples[] = {
-    {"Start a session", "interactive"},
-};
-
 static int check(const struct args *args, struct error *err)
 {
 	if (!args_has(args, OPT_CONFIG) || leniency_allows(LENIENCY_CONFIG_OPTION))
@@ -67,10 +63,8 @@ const struct command command_interactive = {
 	"logged in to the default cluster.\n\n"
 	"The session starts only if at least one of the cluster's HSMs is reachable. While the "
 	"session is running, it detects HSMs that are added or removed.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS(options),
+    EXAMPLES({{"Start a session", "interactive"}}),
     .style = ANSWER_SILENT,
     .needs = NEEDS_CLUSTER | IS_NO_REQUEST,
     .flags = COMMAND_REPL,

@@ -24,11 +24,6 @@ enum option { OPT_CLUSTER_ID, OPT_USERNAME, OPT_ROLE, OPT_PASSWORD, OPT_TOKEN };
 
 static const struct option_spec options[] = {LOGIN_OPTIONS};
 
-static const struct example examples[] = {
-    {"Log in as a crypto user", "login --username alice --role crypto-user --password Passw0rd!"},
-    {"Log in as an admin", "login --username admin --role admin --password Passw0rd!"},
-};
-
 static void fill(struct command_context *context, struct reply *reply)
 {
 	const struct app *app = context->app;
@@ -78,10 +73,12 @@ const struct command command_login = {
 	"ends when the process exits. Other single commands log in with CLOUDHSM_ROLE and "
 	"CLOUDHSM_PIN, but this command ignores those variables.\n\n"
 	"Users who have multi-factor authentication (MFA) must use 'login mfa-token-sign'.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS(options),
+    EXAMPLES({
+	{"Log in as a crypto user",
+	    "login --username alice --role crypto-user --password Passw0rd!"},
+	{"Log in as an admin", "login --username admin --role admin --password Passw0rd!"},
+    }),
     .reply = &user_reply,
     .needs = NEEDS_CLUSTER | IS_NO_REQUEST,
     .run = run,
@@ -96,12 +93,6 @@ static const struct option_spec mfa_options[] = {
 	    .help = "File to write the unsigned tokens to, one for each HSM",
 	    .flags = OPTION_REQUIRED,
 	},
-};
-
-static const struct example mfa_examples[] = {
-    {"Log in with a password and a signed token",
-	"login --username alice --role crypto-user --password Passw0rd! mfa-token-sign --token "
-	"login.token"},
 };
 
 static int check_mfa(const struct args *args, struct error *err)
@@ -160,10 +151,12 @@ const struct command command_login_mfa_token_sign = {
 	"An MFA login doesn't extend to HSMs that are added or reconnected later. Your changes "
 	"don't reach those HSMs until you log in again. A warning lists any HSMs that a change "
 	"missed.",
-    .options = mfa_options,
-    .n_options = ARRAY_LENGTH(mfa_options),
-    .examples = mfa_examples,
-    .n_examples = ARRAY_LENGTH(mfa_examples),
+    OPTIONS(mfa_options),
+    EXAMPLES({
+	{"Log in with a password and a signed token",
+	    "login --username alice --role crypto-user --password Passw0rd! mfa-token-sign --token "
+	    "login.token"},
+    }),
     .reply = &user_reply,
     .needs = NEEDS_CLUSTER | IS_NO_REQUEST,
     .check = check_mfa,

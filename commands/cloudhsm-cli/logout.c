@@ -7,12 +7,6 @@
 #include "commands/common/roles.h"
 #include "localhsm/client.h"
 
-static const struct option_spec options[] = {CLUSTER_ID_OPTION};
-
-static const struct example examples[] = {
-    {"Log out", "logout"},
-};
-
 static const struct reply_node answer = {.name = "", .type = REPLY_STRING};
 
 static int run(struct command_context *context, const struct args *args UNUSED, struct reply *reply,
@@ -32,10 +26,8 @@ const struct command command_logout = {
     .description =
 	"Logs out of every HSM in the cluster. Any session keys that you created during the login "
 	"are deleted. Logins to other clusters are not affected.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS_OF(CLUSTER_ID_OPTION),
+    EXAMPLES({{"Log out", "logout"}}),
     .reply = &answer,
     .needs = NEEDS_CLUSTER | MAY_LOGIN | IS_NO_REQUEST,
     .roles = BY_ADMIN | BY_CRYPTO_USER,

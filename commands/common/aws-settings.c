@@ -9,7 +9,6 @@
 #include "commands/common/ini.h"
 
 #include <ctype.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>

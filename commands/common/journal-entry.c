@@ -2,7 +2,6 @@
 #include "commands/common/journal-entry.h"
 
 #include "base/error.h"
-#include "cli/command.h"
 #include "localhsm/host.h"
 #include "localhsm/journal.h"
 

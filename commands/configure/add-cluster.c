@@ -128,8 +128,7 @@ const struct command command_add_cluster = {
 		   "When several clusters are configured, cloudhsm-cli commands require "
 		   "--cluster-id. If the new cluster has a different CA, specify the CA's "
 		   "certificate with --hsm-ca-cert.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
+    OPTIONS(options),
     .examples = examples,
     .n_examples = ARRAY_LENGTH(examples),
     .style = ANSWER_SILENT,
@@ -144,8 +143,7 @@ const struct command command_add_cluster_pkcs11 = {
 		   "with -a, its ID is looked up and saved too.\n\n"
 		   "If you created the cluster with 'localhsm up', its CA certificate is found "
 		   "automatically. Otherwise, specify the certificate with --hsm-ca-cert.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
+    OPTIONS(options),
     .examples = examples,
     .n_examples = ARRAY_LENGTH(examples),
     .style = ANSWER_SILENT,

@@ -370,8 +370,7 @@ const struct command command_configure = {
 	"On success, the command prints nothing except warnings. If any option is rejected, the "
 	"configuration file is unchanged. If the file contains several clusters, use add-cluster "
 	"and remove-cluster to change them.",
-    .options = common_options,
-    .n_options = ARRAY_LENGTH(common_options),
+    OPTIONS(common_options),
     .examples = examples,
     .n_examples = ARRAY_LENGTH(examples),
     .style = ANSWER_SILENT,
@@ -395,8 +394,7 @@ const struct command command_configure_pkcs11 = {
 	"configuration file is unchanged. If the file contains several clusters, use add-cluster "
 	"and remove-cluster to change them. The library reads the file when an application calls "
 	"C_Initialize.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
+    OPTIONS(options),
     .examples = examples,
     .n_examples = ARRAY_LENGTH(examples),
     .style = ANSWER_SILENT,
@@ -423,18 +421,15 @@ const struct command command_configure_pkcs11 = {
 
 const struct command command_configure_jce = {
     LIBRARY_COMMAND("the JCE provider", CONFIG_JCE),
-    .options = jce_options,
-    .n_options = ARRAY_LENGTH(jce_options),
+    OPTIONS(jce_options),
 };
 
 const struct command command_configure_dyn = {
     LIBRARY_COMMAND("the OpenSSL engine", CONFIG_DYN),
-    .options = common_options,
-    .n_options = ARRAY_LENGTH(common_options),
+    OPTIONS(common_options),
 };
 
 const struct command command_configure_openssl_provider = {
     LIBRARY_COMMAND("the OpenSSL provider", CONFIG_OPENSSL_PROVIDER),
-    .options = common_options,
-    .n_options = ARRAY_LENGTH(common_options),
+    OPTIONS(common_options),
 };

@@ -15,10 +15,6 @@ static const struct option_spec options[] = {
 	.help = "ID of the cluster to remove"},
 };
 
-static const struct example examples[] = {
-    {"Remove a cluster that has been replaced", "remove-cluster --cluster-id <CLUSTER_ID>"},
-};
-
 static int run(struct command_context *context, const struct args *args, struct reply *reply UNUSED,
     struct error *err)
 {
@@ -35,10 +31,10 @@ const struct command command_remove_cluster = {
 		   "affected. You can also remove a cluster that has already been deleted.\n\n"
 		   "If you remove the last cluster, the client has no HSM addresses, as after a "
 		   "new installation. The log settings are kept.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS(options),
+    EXAMPLES({
+	{"Remove a cluster that has been replaced", "remove-cluster --cluster-id <CLUSTER_ID>"},
+    }),
     .style = ANSWER_SILENT,
     .run = run,
 };

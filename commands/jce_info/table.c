@@ -26,10 +26,6 @@ static const struct option_spec options[] = {
 		"not have this option"},
 };
 
-static const struct example examples[] = {{"Save the report in the current "
-					   "directory",
-    "--file support.txt"}};
-
 static int save(
     struct command_context *context, const char *path, const struct bytes *text, struct error *err)
 {
@@ -103,10 +99,8 @@ static const struct command command = {
 	"file can't be read, the report contains the error message instead.\n\n"
 	"AWS's jce_info collects the same information. AWS doesn't document the name or format of "
 	"its report, so they may differ from localhsm's.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS(options),
+    EXAMPLES({{"Save the report in the current directory", "--file support.txt"}}),
     .style = ANSWER_SILENT,
     .run = run,
 };

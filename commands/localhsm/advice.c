@@ -85,7 +85,11 @@ static size_t count_hsms_in(const struct cluster_view *cluster, const char *zone
 	return count;
 }
 
-const char *advice_next_zone(const struct cluster_view *cluster)
+/*
+ * Returns the Availability Zone in which the cluster has the fewest HSMs. The cluster must have at
+ * least one subnet.
+ */
+static const char *advice_next_zone(const struct cluster_view *cluster)
 {
 	const char *best = cluster->subnets[0].zone;
 

@@ -26,11 +26,6 @@ size_t advice_count_clusters(const struct config *config);
  */
 void advise_several(struct command_context *context, struct estate *estate,
     const struct config *config, size_t before);
-/*
- * Returns the Availability Zone in which the cluster has the fewest HSMs. The cluster must have at
- * least one subnet.
- */
-const char *advice_next_zone(const struct cluster_view *cluster);
 /* Prints a hint on how to get the IDs of named clusters as shell variables. */
 void advise_variables(struct command_context *context);
 /* Prints hints on how to start using a cluster that 'localhsm up' has just created. */

@@ -73,12 +73,6 @@ static const struct option_spec options[] = {
     [OPT_OUTPUT] = OUTPUT_OPTION_JSON(formats),
 };
 
-static const struct example examples[] = {
-    {"Print all recorded calls", "api-log"},
-    {"Print the last call that deleted an HSM", "api-log --event-name DeleteHsm --limit 1"},
-    {"Print one line for each call in the last 10 minutes", "api-log --since 10m --output text"},
-};
-
 static const struct reply_node identity_fields[] = {
     OPTIONAL_STRING("type"),
     OPTIONAL_STRING("principalId"),
@@ -90,7 +84,7 @@ static const struct reply_node identity_fields[] = {
     OPTIONAL_STRING("invokedBy"),
 };
 
-static const struct reply_node record_fields[] = {
+static const struct reply_node record_node = OBJECT_OF({
     {.name = "eventVersion", .type = REPLY_STRING},
     OBJECT_NODE("userIdentity", identity_fields),
     {.name = "eventTime", .type = REPLY_STRING},
@@ -112,19 +106,15 @@ static const struct reply_node record_fields[] = {
     {.name = "recipientAccountId", .type = REPLY_STRING},
     {.name = "serviceEventDetails", .type = REPLY_JSON, .flags = REPLY_OPTIONAL},
     {.name = "eventCategory", .type = REPLY_STRING},
-};
+});
 
-static const struct reply_node record_node = OBJECT_NODE("", record_fields);
-
-static const struct reply_node members[] = {
+static const struct reply_node answer = OBJECT_OF({
     LIST_NODE("Records", &record_node),
     OPTIONAL_STRING("logs"),
     OPTIONAL_STRING("logs-until"),
     OPTIONAL_STRING("dropped-before"),
     {.name = "cap", .type = REPLY_NUMBER, .flags = REPLY_OPTIONAL},
-};
-
-static const struct reply_node answer = OBJECT_NODE("", members);
+});
 
 static int reply_record(void *to, const char *record, struct error *err)
 {
@@ -274,10 +264,13 @@ const struct command command_api_log = {
 	"To stop logging read-only calls, run 'localhsm set logs changes'. The output then shows "
 	"this setting in its 'logs' field, to remind you that some calls are missing. If you "
 	"later restore full logging, the 'logs-until' field shows when reduced logging ended.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS(options),
+    EXAMPLES({
+	{"Print all recorded calls", "api-log"},
+	{"Print the last call that deleted an HSM", "api-log --event-name DeleteHsm --limit 1"},
+	{"Print one line for each call in the last 10 minutes",
+	    "api-log --since 10m --output text"},
+    }),
     .reply = &answer,
     .style = ANSWER_CLOUDHSM,
     .is_text = output_is_text,

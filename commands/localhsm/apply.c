@@ -30,133 +30,6 @@ static const struct option_spec options[] = {
 	},
 };
 
-static const struct example examples[] = {
-    {"Create everything in estate.json that doesn't exist yet", "apply estate.json"},
-};
-
-static const struct reply_node cluster_fields[] = {
-    {.name = "name", .type = REPLY_STRING},
-    {.name = "cluster-id", .type = REPLY_STRING},
-};
-
-static const struct reply_node cluster_node = OBJECT_NODE("", cluster_fields);
-
-static const struct reply_node item_fields[] = {
-    OPTIONAL_STRING("cluster"),
-    {.name = "kind", .type = REPLY_STRING},
-    {.name = "name", .type = REPLY_STRING},
-    {.name = "action", .type = REPLY_STRING},
-};
-
-static const struct reply_node item_node = OBJECT_NODE("", item_fields);
-
-static const struct reply_node key_store_fields[] = {
-    {.name = "name", .type = REPLY_STRING},
-    {.name = "key-store-id", .type = REPLY_STRING},
-};
-
-static const struct reply_node key_store_node = OBJECT_NODE("", key_store_fields);
-
-static const struct reply_node kms_key_fields[] = {
-    OPTIONAL_STRING("alias"),
-    {.name = "key-id", .type = REPLY_STRING},
-    {.name = "arn", .type = REPLY_STRING},
-};
-
-static const struct reply_node kms_key_node = OBJECT_NODE("", kms_key_fields);
-
-static const struct reply_node kms_fields[] = {
-    LIST_NODE("key-stores", &key_store_node),
-    LIST_NODE("keys", &kms_key_node),
-};
-
-static const struct reply_node members[] = {
-    {.name = "created", .type = REPLY_NUMBER},
-    {.name = "changed", .type = REPLY_NUMBER},
-    {.name = "unchanged", .type = REPLY_NUMBER},
-    LIST_NODE("clusters", &cluster_node),
-    {"kms", REPLY_OBJECT, REPLY_OPTIONAL, kms_fields, ARRAY_LENGTH(kms_fields)},
-    LIST_NODE("items", &item_node),
-    {.name = "config", .type = REPLY_STRING},
-};
-
-static const struct reply_node answer = OBJECT_NODE("", members);
-
-static const char *const actions[] = {
-    [LAB_UNCHANGED] = "unchanged",
-    [LAB_CREATED] = "created",
-    [LAB_CHANGED] = "changed",
-    [LAB_REMADE] = "remade",
-    [LAB_UNTRIED] = "untried",
-};
-
-static const char *const kinds[] = {
-    [LAB_CLUSTER] = "cluster",
-    [LAB_USER] = "user",
-    [LAB_KEY] = "key",
-    [LAB_KEY_PAIR] = "key-pair",
-    [LAB_QUORUM_VALUE] = "quorum-value",
-    [LAB_KEY_STORE] = "key-store",
-    [LAB_KMS_KEY] = "kms-key",
-    [LAB_SUBNET] = "subnet",
-    [LAB_SECURITY_GROUP] = "security-group",
-};
-
-static void show_kms(struct reply *reply, const struct lab_report *report)
-{
-	reply_object(reply, "kms");
-	reply_array(reply, "key-stores");
-	for (size_t i = 0; i < report->n_key_stores; i++) {
-		reply_object(reply, NULL);
-		reply_string(reply, "name", report->key_stores[i].name);
-		reply_string(reply, "key-store-id", report->key_stores[i].id);
-		reply_end(reply);
-	}
-	reply_end(reply);
-	reply_array(reply, "keys");
-	for (size_t i = 0; i < report->n_kms_keys; i++) {
-		reply_object(reply, NULL);
-		if (report->kms_keys[i].alias)
-			reply_string(reply, "alias", report->kms_keys[i].alias);
-		reply_string(reply, "key-id", report->kms_keys[i].id);
-		reply_string(reply, "arn", report->kms_keys[i].arn);
-		reply_end(reply);
-	}
-	reply_end(reply);
-	reply_end(reply);
-}
-
-static void show(struct reply *reply, const struct lab_report *report, const char *config)
-{
-	reply_object(reply, NULL);
-	reply_number(reply, "created", report->created);
-	reply_number(reply, "changed", report->changed);
-	reply_number(reply, "unchanged", report->unchanged);
-	reply_array(reply, "clusters");
-	for (size_t i = 0; i < report->n_clusters; i++) {
-		reply_object(reply, NULL);
-		reply_string(reply, "name", report->clusters[i].name);
-		reply_string(reply, "cluster-id", report->clusters[i].cluster_id);
-		reply_end(reply);
-	}
-	reply_end(reply);
-	if (report->kms_keys)
-		show_kms(reply, report);
-	reply_array(reply, "items");
-	for (size_t i = 0; i < report->n_items; i++) {
-		reply_object(reply, NULL);
-		if (report->items[i].cluster)
-			reply_string(reply, "cluster", report->items[i].cluster);
-		reply_string(reply, "kind", kinds[report->items[i].kind]);
-		reply_string(reply, "name", report->items[i].name);
-		reply_string(reply, "action", actions[report->items[i].action]);
-		reply_end(reply);
-	}
-	reply_end(reply);
-	reply_string(reply, "config", config);
-	reply_end(reply);
-}
-
 /* Nothing was made or changed. */
 static int tell_refusal(const char *path, struct error *err)
 {
@@ -207,13 +80,15 @@ static int carry_out(struct command_context *context, const char *path, struct l
 {
 	const struct app *app = context->app;
 	const struct lab lab = app_lab(app);
-	struct lab_report report = LAB_REPORT_INIT;
+	struct lab_report report = {0};
 	int rc = lab_apply(&lab, plan, &report, err);
 
 	if (rc != 0) {
 		rc = tell_failure(path, &report, err);
 	} else if (reply) {
-		show(reply, &report, config_path(app->host.config));
+		reply_object(reply, NULL);
+		lab_report_write_json(reply_members(reply), &report, config_path(app->host.config));
+		reply_end(reply);
 		advise_several(context, app->host.estate, app->host.config, clusters_before);
 		conclude(context, &report);
 	}
@@ -324,11 +199,9 @@ const struct command command_apply = {
 	"specify a named pipe instead of a regular file. If FILE is -, the command reads standard "
 	"input, which must not be a terminal. Relative paths in the file are always resolved from "
 	"the current directory.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
-    .reply = &answer,
+    OPTIONS(options),
+    EXAMPLES({{"Create everything in estate.json that doesn't exist yet", "apply estate.json"}}),
+    .reply = &lab_report_reply,
     .style = ANSWER_FIELDS,
     .progress = "Checking what already exists",
     /* Needs nothing beforehand: the file is looked at before anything is opened. */

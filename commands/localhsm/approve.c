@@ -50,25 +50,17 @@ static const struct option_spec options[] = {
 	.complete = complete_cluster_names},
 };
 
-static const struct example examples[] = {
-    {"Sign a token with your own key", "approve new.token --key admin.key"},
-    {"Create and register a signing key for a user", "approve --register alice:Passw0rd!"},
-    {"Register a user's existing private key",
-	"approve --register admin:Passw0rd! --key admin.key"},
-};
-
 static const struct reply_node name_node = {"", REPLY_STRING};
-static const struct reply_node members[] = {{"service", REPLY_STRING},
-    OPTIONAL_STRING("cluster-id"),
-    /* These fields describe a signed token. */
-    {"signed-by", REPLY_ARRAY, REPLY_OPTIONAL, &name_node, 1},
-    {"signatures", REPLY_NUMBER, REPLY_OPTIONAL}, {"required", REPLY_NUMBER, REPLY_OPTIONAL},
-    {"still-needed", REPLY_NUMBER, REPLY_OPTIONAL},
-    /* These fields are the result of --register. */
-    {"registered", REPLY_ARRAY, REPLY_OPTIONAL, &name_node, 1},
-    {"already-registered", REPLY_ARRAY, REPLY_OPTIONAL, &name_node, 1},
-    OPTIONAL_STRING("user-keys")};
-static const struct reply_node answer = OBJECT_NODE("", members);
+static const struct reply_node answer =
+    OBJECT_OF({{"service", REPLY_STRING}, OPTIONAL_STRING("cluster-id"),
+	/* These fields describe a signed token. */
+	{"signed-by", REPLY_ARRAY, REPLY_OPTIONAL, &name_node, 1},
+	{"signatures", REPLY_NUMBER, REPLY_OPTIONAL}, {"required", REPLY_NUMBER, REPLY_OPTIONAL},
+	{"still-needed", REPLY_NUMBER, REPLY_OPTIONAL},
+	/* These fields are the result of --register. */
+	{"registered", REPLY_ARRAY, REPLY_OPTIONAL, &name_node, 1},
+	{"already-registered", REPLY_ARRAY, REPLY_OPTIONAL, &name_node, 1},
+	OPTIONAL_STRING("user-keys")});
 
 static int check(const struct args *args, struct error *err)
 {
@@ -191,10 +183,13 @@ const struct command command_approve = {
 	"each signature. For those tokens, see the help for the approveToken command in "
 	"cloudhsm_mgmt_util or key_mgmt_util.",
     .check = check,
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS(options),
+    EXAMPLES({
+	{"Sign a token with your own key", "approve new.token --key admin.key"},
+	{"Create and register a signing key for a user", "approve --register alice:Passw0rd!"},
+	{"Register a user's existing private key",
+	    "approve --register admin:Passw0rd! --key admin.key"},
+    }),
     .reply = &answer,
     .style = ANSWER_FIELDS,
     .needs = NEEDS_ESTATE,

@@ -76,29 +76,17 @@ static const struct option_spec options[] = {
     [OPT_OUTPUT] = OUTPUT_OPTION(formats),
 };
 
-static const struct example examples[] = {
-    {"Print the logs of all HSMs, if you have only one cluster", "audit-log"},
-    {"Find out who deleted a key", "audit-log --key 0x0000000050f8dbb8 --output text"},
-    {"Find out why a user can't log in", "audit-log --username alice --failed --output text"},
-    {"Print the log of one HSM", "audit-log --cluster-id <CLUSTER_ID> --hsm-id <HSM_ID>"},
-    {"Print the 20 most recent events from the last hour", "audit-log --since 1h --limit 20"},
-};
-
-static const struct reply_node event_fields[] = {
+static const struct reply_node event_node = OBJECT_OF({
     {.name = "timestamp", .type = REPLY_NUMBER},
     {.name = "hsm-id", .type = REPLY_STRING},
     {.name = "message", .type = REPLY_STRING},
-};
+});
 
-static const struct reply_node event_node = OBJECT_NODE("", event_fields);
-
-static const struct reply_node members[] = {
+static const struct reply_node answer = OBJECT_OF({
     LIST_NODE("events", &event_node),
     OPTIONAL_STRING("logs"),
     OPTIONAL_STRING("logs-until"),
-};
-
-static const struct reply_node answer = OBJECT_NODE("", members);
+});
 
 /* No HSM of this estate has ever been rebooted. */
 #define REBOOT_COUNTER 1
@@ -328,10 +316,14 @@ const struct command command_audit_log = {
 	"then shows this setting in its 'logs' field, to remind you that some events are missing. "
 	"If you later restore full logging, the 'logs-until' field shows when reduced logging "
 	"ended.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS(options),
+    EXAMPLES({
+	{"Print the logs of all HSMs, if you have only one cluster", "audit-log"},
+	{"Find out who deleted a key", "audit-log --key 0x0000000050f8dbb8 --output text"},
+	{"Find out why a user can't log in", "audit-log --username alice --failed --output text"},
+	{"Print the log of one HSM", "audit-log --cluster-id <CLUSTER_ID> --hsm-id <HSM_ID>"},
+	{"Print the 20 most recent events from the last hour", "audit-log --since 1h --limit 20"},
+    }),
     .reply = &answer,
     .style = ANSWER_CLOUDHSM,
     .is_text = output_is_text,

@@ -10,12 +10,10 @@
 #include "commands/localhsm/lab-time.h"
 #include "localhsm/estate.h"
 
-static const struct reply_node members[] = {
+static const struct reply_node answer = OBJECT_OF({
     {.name = "time", .type = REPLY_STRING},
     {.name = "seconds-ahead", .type = REPLY_NUMBER},
-};
-
-static const struct reply_node answer = OBJECT_NODE("", members);
+});
 
 enum set_option { OPT_TIME };
 
@@ -42,24 +40,6 @@ static const struct option_spec advance_options[] = {
 		    "w, d, h, m, s, and ms",
 	    .flags = OPTION_REQUIRED,
 	},
-};
-
-static const struct example show_examples[] = {
-    {"Show the simulated time", "clock show"},
-};
-
-static const struct example set_examples[] = {
-    {"Set the clock to midnight on December 1, 2026", "clock set --time 2026-12-01"},
-};
-
-static const struct example advance_examples[] = {
-    {
-	"Advance the simulated clock by 10 minutes so that quorum tokens "
-	"expire", "clock advance --by 10m"},
-};
-
-static const struct example reset_examples[] = {
-    {"Reset the simulated clock to the system time", "clock reset"},
 };
 
 /* Every one of them answers how the clock stands. */
@@ -148,17 +128,12 @@ static int run_reset(struct command_context *context, const struct args *args UN
 	"'seconds-ahead' output field shows how far the simulated clock is ahead of the system " \
 	"clock, and is negative if the simulated clock is behind."
 
-static const struct example examples[] = {
-    {"Show the simulated time", "clock"},
-};
-
 const struct command command_clock = {
     .path = "clock",
     .summary = "Show or change the simulated time",
     .description = "Without a subcommand, shows the current simulated time, as 'localhsm clock "
 		   "show' does.",
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    EXAMPLES({{"Show the simulated time", "clock"}}),
     .reply = &answer,
     .style = ANSWER_FIELDS,
     .needs = NEEDS_ESTATE,
@@ -169,8 +144,7 @@ const struct command command_clock_show = {
     .path = "clock show",
     .summary = "Show the current simulated time",
     .description = "Shows the current simulated time, in UTC.\n\n" WHAT_IT_RULES,
-    .examples = show_examples,
-    .n_examples = ARRAY_LENGTH(show_examples),
+    EXAMPLES({{"Show the simulated time", "clock show"}}),
     .reply = &answer,
     .style = ANSWER_FIELDS,
     .needs = NEEDS_ESTATE,
@@ -191,10 +165,8 @@ const struct command command_clock_set = {
 		   "setting the simulated clock back. However, an expired certificate becomes "
 		   "valid again if you set the clock to a date before it "
 		   "expired.\n\n" WHAT_IT_RULES,
-    .options = set_options,
-    .n_options = ARRAY_LENGTH(set_options),
-    .examples = set_examples,
-    .n_examples = ARRAY_LENGTH(set_examples),
+    OPTIONS(set_options),
+    EXAMPLES({{"Set the clock to midnight on December 1, 2026", "clock set --time 2026-12-01"}}),
     .reply = &answer,
     .style = ANSWER_FIELDS,
     .needs = NEEDS_ESTATE,
@@ -208,10 +180,12 @@ const struct command command_clock_advance = {
     .description = "Moves the simulated clock forward, so that you don't have to wait for a delay "
 		   "or an expiration. Timed events, such as the expiration of a backup, are "
 		   "processed when you run the next command.\n\n" WHAT_IT_RULES,
-    .options = advance_options,
-    .n_options = ARRAY_LENGTH(advance_options),
-    .examples = advance_examples,
-    .n_examples = ARRAY_LENGTH(advance_examples),
+    OPTIONS(advance_options),
+    EXAMPLES({
+	{"Advance the simulated clock by 10 minutes so that quorum tokens "
+	 "expire",
+	    "clock advance --by 10m"},
+    }),
     .reply = &answer,
     .style = ANSWER_FIELDS,
     .needs = NEEDS_ESTATE,
@@ -226,8 +200,7 @@ const struct command command_clock_reset = {
 		   "If this moves the clock back, past events aren't undone. The remaining time "
 		   "for operations in progress doesn't change. The dates shown in API responses "
 		   "aren't adjusted.\n\n" WHAT_IT_RULES,
-    .examples = reset_examples,
-    .n_examples = ARRAY_LENGTH(reset_examples),
+    EXAMPLES({{"Reset the simulated clock to the system time", "clock reset"}}),
     .reply = &answer,
     .style = ANSWER_FIELDS,
     .needs = NEEDS_ESTATE,

@@ -27,10 +27,6 @@ static const struct option_spec options[] = {
 	    "to the estate"},
 };
 
-static const struct example examples[] = {
-    {"Delete the estate and everything in it", "destroy --yes"},
-};
-
 static int confirm_local(const struct args *args, const char *home, struct error *err)
 {
 	if (args_has(args, OPT_NAME))
@@ -109,10 +105,8 @@ const struct command command_destroy = {
 	"and configures the libraries and Client SDK 3 for the new cluster. If you supplied your "
 	"own CA certificate, 'localhsm up' keeps that file and doesn't configure the libraries or "
 	"Client SDK 3.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS(options),
+    EXAMPLES({{"Delete the estate and everything in it", "destroy --yes"}}),
     .reply = &removal_answer,
     .style = ANSWER_FIELDS,
     .run = run,

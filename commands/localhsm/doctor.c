@@ -21,28 +21,19 @@ static const struct option_choice formats[] = {FORMATS_BASIC, FORMAT_JUNIT};
 static const struct option_spec options[] = {
     [OPT_OUTPUT] = OUTPUT_OPTION(formats), [OPT_SAVE] = SAVE_OPTION(".xml (JUnit)")};
 
-static const struct example examples[] = {
-    {"Check this host's setup", "doctor"},
-    {"Print one line per check, for example in a CI log", "doctor --output text"},
-};
-
-static const struct reply_node check_fields[] = {
+static const struct reply_node check_node = OBJECT_OF({
     {.name = "check", .type = REPLY_STRING},
     {.name = "result", .type = REPLY_STRING},
     {.name = "message", .type = REPLY_STRING},
     OPTIONAL_STRING("command"),
-};
+});
 
-static const struct reply_node check_node[] = {OBJECT_NODE("", check_fields)};
-
-static const struct reply_node members[] = {
+static const struct reply_node answer = OBJECT_OF({
     VERDICT_FIELDS,
     {.name = "healthy", .type = REPLY_BOOL},
-    LIST_NODE("checks", check_node),
+    LIST_NODE("checks", &check_node),
     {.name = "verdict", .type = REPLY_STRING},
-};
-
-static const struct reply_node answer = OBJECT_NODE("", members);
+});
 
 static int open_estate(void *context, struct estate **estate, struct error *err)
 {
@@ -227,10 +218,11 @@ const struct command command_doctor = {
 	"due to finish. For example, a simulated HSM that you created earlier might become "
 	"active. If an older version of localhsm created your local estate, the command upgrades "
 	"it to the current format.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS(options),
+    EXAMPLES({
+	{"Check this host's setup", "doctor"},
+	{"Print one line per check, for example in a CI log", "doctor --output text"},
+    }),
     .reply = &answer,
     .style = ANSWER_CLOUDHSM,
     .is_text = output_is_text,

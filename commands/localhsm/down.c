@@ -34,22 +34,16 @@ static const struct option_spec options[] = {
 		"a terminal"},
 };
 
-static const struct example examples[] = {
-    {"Delete a cluster without asking for confirmation", "down <CLUSTER_ID> --yes"},
-};
-
 static const struct reply_node text_node = {.name = "", .type = REPLY_STRING};
 
-static const struct reply_node members[] = {
+static const struct reply_node answer = OBJECT_OF({
     {.name = "cluster-id", .type = REPLY_STRING},
     OPTIONAL_STRING("region"),
     LIST_NODE("deleted-hsms", &text_node),
     LIST_NODE("changed-configs", &text_node),
     LIST_NODE("removed-ca-files", &text_node),
     LIST_NODE("kept-backups", &text_node),
-};
-
-static const struct reply_node answer = OBJECT_NODE("", members);
+});
 
 static int confirm(struct command_context *context, const char *cluster_id, bool is_shared,
     bool is_deleted, struct error *err)
@@ -199,10 +193,8 @@ const struct command command_down = {
 	"If several hosts share the estate, the cluster is deleted for all of them. If the cluster "
 	"has already been deleted, the command only cleans up this host's configuration and CA "
 	"file.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS(options),
+    EXAMPLES({{"Delete a cluster without asking for confirmation", "down <CLUSTER_ID> --yes"}}),
     .reply = &answer,
     .style = ANSWER_FIELDS,
     .needs = NEEDS_ESTATE,

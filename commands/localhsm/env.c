@@ -17,10 +17,6 @@
 #define CLUSTER_PREFIX "LOCALHSM_CLUSTER_"
 #define VARIABLE_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"
 
-static const struct example examples[] = {
-    {"Print the commands that export the variables", "env"},
-};
-
 struct variable {
 	char name[sizeof(CLUSTER_PREFIX) + (size_t)4 * TAG_VALUE_MAX];
 };
@@ -195,8 +191,7 @@ const struct command command_env = {
 	"The command also exports the path of each installed library, as 'localhsm run' does: "
 	"LOCALHSM_PKCS11_MODULE, LOCALHSM_JCE_JAR, LOCALHSM_OPENSSL_ENGINE, and "
 	"LOCALHSM_OPENSSL_PROVIDER.",
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    EXAMPLES({{"Print the commands that export the variables", "env"}}),
     .style = ANSWER_TEXT,
     .run = run,
 };

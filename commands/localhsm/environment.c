@@ -1,7 +1,6 @@
 /* Sets and removes environment variables. */
 #include "commands/localhsm/environment.h"
 
-#include "lab/run.h"
 #include "base/error.h"
 #include "localhsm/host.h"
 

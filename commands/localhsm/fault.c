@@ -111,55 +111,27 @@ static const struct option_spec clear_options[] = {
 	},
 };
 
-static const struct example set_examples[] = {
-    {"Disconnect an HSM from the network", "fault set --hsm-id <HSM_ID> --kind unreachable"},
-    {"Simulate physical tampering with an HSM", "fault set --hsm-id <HSM_ID> --kind tamper"},
-    {"Throttle the next four requests", "fault set --kind throttled --requests 4"},
-    {"Drop the response to the next write request", "fault set --kind lost-answer --requests 1"},
-    {"Make the next write request fail on one HSM",
-	"fault set --hsm-id <HSM_ID> --kind refuses --requests 1"},
-    {"Delay every response by 250 milliseconds", "fault set --kind slow --delay 250ms"},
-};
-
-static const struct example list_examples[] = {
-    {"List the current faults", "fault list"},
-};
-
-static const struct example clear_examples[] = {
-    {"Clear all faults", "fault clear"},
-};
-
-static const struct reply_node set_members[] = {
+static const struct reply_node set_answer = OBJECT_OF({
     OPTIONAL_STRING("hsm-id"),
     OPTIONAL_STRING("cluster-id"),
     {.name = "kind", .type = REPLY_STRING},
     {.name = "requests", .type = REPLY_NUMBER, .flags = REPLY_OPTIONAL},
     {.name = "delay-ms", .type = REPLY_NUMBER, .flags = REPLY_OPTIONAL},
-};
+});
 
-static const struct reply_node set_answer = OBJECT_NODE("", set_members);
-
-static const struct reply_node fault_members[] = {
+static const struct reply_node fault = OBJECT_OF({
     {.name = "hsm-id", .type = REPLY_STRING},
     OPTIONAL_STRING("cluster-id"),
     {.name = "kind", .type = REPLY_STRING},
     {.name = "requests", .type = REPLY_NUMBER, .flags = REPLY_OPTIONAL},
     {.name = "delay-ms", .type = REPLY_NUMBER, .flags = REPLY_OPTIONAL},
-};
+});
 
-static const struct reply_node fault[] = {
-    OBJECT_NODE("", fault_members),
-};
+static const struct reply_node list_answer = OBJECT_OF({
+    LIST_NODE("faults", &fault),
+});
 
-static const struct reply_node list_members[] = {
-    LIST_NODE("faults", fault),
-};
-
-static const struct reply_node list_answer = OBJECT_NODE("", list_members);
-
-static const struct reply_node clear_members[] = {{.name = "cleared", .type = REPLY_NUMBER}};
-
-static const struct reply_node clear_answer = OBJECT_NODE("", clear_members);
+static const struct reply_node clear_answer = OBJECT_OF({{.name = "cleared", .type = REPLY_NUMBER}});
 
 static int read_delay(const char *text, uint32_t *milliseconds, struct error *err)
 {
@@ -315,16 +287,11 @@ static int run_clear(struct command_context *context, const struct args *args, s
 	return 0;
 }
 
-static const struct example examples[] = {
-    {"List the current faults", "fault"},
-};
-
 const struct command command_fault = {
     .path = "fault",
     .summary = "Inject faults into HSMs, and list or clear them",
     .description = "Without a subcommand, lists the active faults, as 'localhsm fault list' does.",
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    EXAMPLES({{"List the current faults", "fault"}}),
     .reply = &list_answer,
     .style = ANSWER_FIELDS,
     .needs = NEEDS_ESTATE,
@@ -376,10 +343,17 @@ const struct command command_fault_set = {
 	"For a Luna appliance, pass its serial number, IP address, or label to --hsm-id. "
 	"Appliances support only the 'unreachable' and 'tamper' faults. After a 'tamper' fault, "
 	"the appliance is zeroized, and it responds again after 10 minutes.",
-    .options = set_options,
-    .n_options = ARRAY_LENGTH(set_options),
-    .examples = set_examples,
-    .n_examples = ARRAY_LENGTH(set_examples),
+    OPTIONS(set_options),
+    EXAMPLES({
+	{"Disconnect an HSM from the network", "fault set --hsm-id <HSM_ID> --kind unreachable"},
+	{"Simulate physical tampering with an HSM", "fault set --hsm-id <HSM_ID> --kind tamper"},
+	{"Throttle the next four requests", "fault set --kind throttled --requests 4"},
+	{"Drop the response to the next write request",
+	    "fault set --kind lost-answer --requests 1"},
+	{"Make the next write request fail on one HSM",
+	    "fault set --hsm-id <HSM_ID> --kind refuses --requests 1"},
+	{"Delay every response by 250 milliseconds", "fault set --kind slow --delay 250ms"},
+    }),
     .reply = &set_answer,
     .style = ANSWER_FIELDS,
     .needs = NEEDS_ESTATE,
@@ -394,8 +368,7 @@ const struct command command_fault_list = {
 	"Lists the faults that are currently active on each HSM. The HSMs are listed from oldest "
 	"to newest. If a fault was set with --requests, the output shows how many requests "
 	"remain.",
-    .examples = list_examples,
-    .n_examples = ARRAY_LENGTH(list_examples),
+    EXAMPLES({{"List the current faults", "fault list"}}),
     .reply = &list_answer,
     .style = ANSWER_FIELDS,
     .needs = NEEDS_ESTATE,
@@ -410,10 +383,8 @@ const struct command command_fault_clear = {
 		   "fault type. If an HSM missed changes during a fault, it is still out of sync "
 		   "after you clear the fault. You can't clear a 'tamper' fault, because the HSM "
 		   "has erased its contents.",
-    .options = clear_options,
-    .n_options = ARRAY_LENGTH(clear_options),
-    .examples = clear_examples,
-    .n_examples = ARRAY_LENGTH(clear_examples),
+    OPTIONS(clear_options),
+    EXAMPLES({{"Clear all faults", "fault clear"}}),
     .reply = &clear_answer,
     .style = ANSWER_FIELDS,
     .needs = NEEDS_ESTATE,

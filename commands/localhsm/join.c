@@ -42,27 +42,18 @@ static const struct option_spec options[] = {
 	.help = "The ID or name of the cluster to configure, in any Region"},
 };
 
-static const struct example examples[] = {
-    {"Configure this host for all of the simulated clusters", "join"},
-    {"Use an estate that another host has shared", "join team.json"},
-};
-
-static const struct reply_node cluster_fields[] = {
+static const struct reply_node cluster_node = OBJECT_OF({
     {.name = "cluster-id", .type = REPLY_STRING},
     {.name = "ca-file", .type = REPLY_STRING},
-};
+});
 
-static const struct reply_node cluster_node[] = {OBJECT_NODE("", cluster_fields)};
-
-static const struct reply_node members[] = {
+static const struct reply_node answer = OBJECT_OF({
     {.name = "estate", .type = REPLY_STRING},
     SHARING_REPLY_FIELDS,
     {.name = "config", .type = REPLY_STRING},
     {.name = "changed", .type = REPLY_BOOL},
-    LIST_NODE("clusters", cluster_node),
-};
-
-static const struct reply_node answer = OBJECT_NODE("", members);
+    LIST_NODE("clusters", &cluster_node),
+});
 
 struct join_job {
 	struct command_context *context;
@@ -404,10 +395,11 @@ const struct command command_join = {
 	"estate, this command replaces it. If the configuration was created in another way and "
 	"refers to an unknown cluster, the command fails instead of overwriting it. The command "
 	"never writes to the directory of a real AWS Client SDK installation.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS(options),
+    EXAMPLES({
+	{"Configure this host for all of the simulated clusters", "join"},
+	{"Use an estate that another host has shared", "join team.json"},
+    }),
     .reply = &answer,
     .style = ANSWER_FIELDS,
     .check = check,

@@ -19,10 +19,6 @@ static const struct option_spec options[] = {
 	.flags = OPTION_IN_USAGE},
 };
 
-static const struct example examples[] = {
-    {"Stop using the shared estate on this host", "leave --yes"},
-};
-
 static int leave(const struct host *host, struct error *err)
 {
 	return share_leave(host->home.estate, err);
@@ -68,10 +64,8 @@ const struct command command_leave = {
 	"To continue with a local copy of the estate, run 'localhsm snapshot save FILE' before you "
 	"leave, and "
 	"'localhsm snapshot load FILE' afterward.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS(options),
+    EXAMPLES({{"Stop using the shared estate on this host", "leave --yes"}}),
     .reply = &removal_answer,
     .style = ANSWER_FIELDS,
     .run = run,

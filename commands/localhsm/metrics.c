@@ -7,10 +7,6 @@
 #include "commands/localhsm/app.h"
 #include "localhsm/hsm-metrics.h"
 
-static const struct example examples[] = {
-    {"Print the metrics of all HSMs", "metrics"},
-};
-
 static int run(struct command_context *context, const struct args *args UNUSED, struct reply *reply,
     struct error *err)
 {
@@ -33,8 +29,7 @@ const struct command command_metrics = {
 	"traffic aren't simulated, so those metrics are always 0.\n\n"
 	"While 'localhsm serve' is running, you can also read the metrics from its /metrics "
 	"endpoint.",
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    EXAMPLES({{"Print the metrics of all HSMs", "metrics"}}),
     .style = ANSWER_TEXT,
     .needs = NEEDS_ESTATE,
     .run = run,

@@ -47,13 +47,6 @@ static const struct option_spec options[] = {
     [OPT_SAVE] = SAVE_OPTION(".html or .md"),
 };
 
-static const struct example examples[] = {
-    {"Compare localhsm with responses that were recorded on a real cluster",
-	"parity recording.jsonl"},
-    {"Format the differences as Markdown for a bug report",
-	"parity recording.jsonl --output markdown"},
-};
-
 static const struct reply_node text_node = {"", REPLY_STRING};
 
 static const struct reply_node finding_fields[] = {{"topic", REPLY_STRING}, {"text", REPLY_STRING},
@@ -292,10 +285,13 @@ const struct command command_parity = {
 	"cluster confirmed, which it refuted, and which are still unconfirmed.\n\n"
 	"If you run the probe script against localhsm instead of a real cluster, the report is "
 	"labeled as a self-check. The results of a self-check don't show how AWS behaves.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS(options),
+    EXAMPLES({
+	{"Compare localhsm with responses that were recorded on a real cluster",
+	    "parity recording.jsonl"},
+	{"Format the differences as Markdown for a bug report",
+	    "parity recording.jsonl --output markdown"},
+    }),
     .reply = &answer,
     .style = ANSWER_CLOUDHSM,
     .is_text = output_is_text,

@@ -17,12 +17,11 @@
 #include "commands/localhsm/plan-history.h"
 #include "commands/localhsm/plan-lists.h"
 #include "commands/localhsm/plan-runbook.h"
-#include "lab/twin.h"
+#include "lab/inventory-reader.h"
 #include "localhsm/config.h"
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #define WARNED_GAPS_MAX 5
 
@@ -144,17 +143,6 @@ static const struct option_spec options[] = {
 	.help = "The directory in which to create the runbook (" RUNBOOK_SCRIPT
 		"). The command also saves the plan (" RUNBOOK_PLAN ") and the " RUNBOOK_COLLECT
 		" script in that directory"},
-};
-
-static const struct example examples[] = {
-    {"Show which keys can be migrated to KMS", "plan --source-cluster-id <CLUSTER_ID> --to kms"},
-    {"Plan the migration of a real cluster, using the inventory in the directory 'lists'",
-	"plan --inventory lists --to cluster"},
-    {"Plan a migration to a new cluster in another Region, and write the runbook",
-	"plan --source-cluster-id <CLUSTER_ID> --to cluster --region eu-west-1 --runbook runbook"},
-    {"Check that all AES keys can be migrated to an existing cluster",
-	"plan --source-cluster-id <SOURCE_CLUSTER_ID> --destination-cluster-id "
-	"<DESTINATION_CLUSTER_ID> --filter attr.key-type=aes --check"},
 };
 
 static int read_filter(const struct args *args, struct key_filter *filter, struct error *err)
@@ -430,10 +418,19 @@ const struct command command_plan = {
 	"never against AWS. If the --runbook directory already contains a plan.json file, the "
 	"command replaces that file. If the runbook has already used the old plan to change a "
 	"cluster, the command first saves the old plan as plan-DATE.json.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS(options),
+    EXAMPLES({
+	{"Show which keys can be migrated to KMS",
+	    "plan --source-cluster-id <CLUSTER_ID> --to kms"},
+	{"Plan the migration of a real cluster, using the inventory in the directory 'lists'",
+	    "plan --inventory lists --to cluster"},
+	{"Plan a migration to a new cluster in another Region, and write the runbook",
+	    "plan --source-cluster-id <CLUSTER_ID> --to cluster --region eu-west-1 --runbook "
+	    "runbook"},
+	{"Check that all AES keys can be migrated to an existing cluster",
+	    "plan --source-cluster-id <SOURCE_CLUSTER_ID> --destination-cluster-id "
+	    "<DESTINATION_CLUSTER_ID> --filter attr.key-type=aes --check"},
+    }),
     .reply = &plan_reply,
     .style = ANSWER_CLOUDHSM,
     .is_text = output_is_text,

@@ -21,7 +21,7 @@
 
 static const struct reply_node string[] = {{.name = "", .type = REPLY_STRING}};
 
-static const struct reply_node members[] = {
+const struct reply_node removal_answer = OBJECT_OF({
     {.name = "estate", .type = REPLY_STRING},
     SHARING_REPLY_FIELDS,
     LIST_NODE("removed-from-config", string),
@@ -30,9 +30,7 @@ static const struct reply_node members[] = {
 	.flags = REPLY_OPTIONAL,
 	.children = string,
 	.n_children = 1},
-};
-
-const struct reply_node removal_answer = OBJECT_NODE("", members);
+});
 
 /* An array of cluster IDs. Each string is allocated separately. */
 struct ids {

@@ -104,7 +104,7 @@ static int apply(
     struct command_context *context, const struct fresh_contents *contents, struct error *err)
 {
 	struct app *app = context->app;
-	struct lab_report report = LAB_REPORT_INIT;
+	struct lab_report report = {0};
 	struct lab lab;
 	int rc = host_edit_config(&app->host, err);
 

@@ -126,15 +126,6 @@ static const struct option_spec options[] = {
 	.help = "Turn off this warning. Repeat the option for more warnings"},
 };
 
-static const struct example examples[] = {
-    {"Create a temporary cluster with one crypto user, and list that user's keys",
-	"run --network --strict --crypto-user alice:Passw0rd! -- cloudhsm-cli key list"},
-    {"Show the environment variables that 'localhsm run' passes to a command",
-	"run --network -- env"},
-    {"Create temporary resources from a JSON file, and run a command against them",
-	"run --network --apply estate.json -- localhsm status"},
-};
-
 struct run {
 	struct command_context *context;
 	const struct args *args;
@@ -560,10 +551,15 @@ const struct command command_run = {
 	"wrong. The command receives the guess's name in the LOCALHSM_GUESS environment variable. "
 	"The --guess option affects the CloudHSM tools, the libraries, and the AWS API endpoint. "
 	"It doesn't affect localhsm's own commands, such as 'localhsm status'.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS(options),
+    EXAMPLES({
+	{"Create a temporary cluster with one crypto user, and list that user's keys",
+	    "run --network --strict --crypto-user alice:Passw0rd! -- cloudhsm-cli key list"},
+	{"Show the environment variables that 'localhsm run' passes to a command",
+	    "run --network -- env"},
+	{"Create temporary resources from a JSON file, and run a command against them",
+	    "run --network --apply estate.json -- localhsm status"},
+    }),
     .style = ANSWER_SILENT,
     .flags = COMMAND_PRIVATE,
     .section = {"GUESSES", write_guesses},

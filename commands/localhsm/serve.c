@@ -75,12 +75,6 @@ static const struct option_spec options[] = {
 	.help = "Print shell commands that point AWS clients to this server, and exit"},
 };
 
-static const struct example examples[] = {
-    {"Print the environment variables that AWS clients need", "serve --print-env"},
-    {"Print the environment variables for a server on another port",
-	"serve --print-env --port 8080"},
-};
-
 /* The following functions validate the command-line options. */
 
 static int read_addresses(
@@ -414,10 +408,12 @@ const struct command command_serve = {
 	"localhost, an IP address, or a name that you specified with --allow-host. This host "
 	"check doesn't apply to /health. Without a secret access key, the server can't verify "
 	"signatures, so it checks the Host header of every request for /metrics.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS(options),
+    EXAMPLES({
+	{"Print the environment variables that AWS clients need", "serve --print-env"},
+	{"Print the environment variables for a server on another port",
+	    "serve --print-env --port 8080"},
+    }),
     .style = ANSWER_TEXT,
     .flags = COMMAND_PRIVATE_INPUT,
     .check = check,

@@ -36,21 +36,13 @@ static const struct option_spec options[] = {
 	.help = "Overwrite the invitation file if it already exists"},
 };
 
-static const struct example examples[] = {
-    {"Share the estate", "share --database postgresql://db/lab --invitation team.json"},
-    {"Write another copy of the invitation file that other hosts use to connect",
-	"share --invitation copy.json"},
-};
-
-static const struct reply_node members[] = {
+static const struct reply_node answer = OBJECT_OF({
     {.name = "estate", .type = REPLY_STRING},
     SHARING_REPLY_FIELDS,
     {.name = "invitation", .type = REPLY_STRING},
     {.name = "snapshot", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
     {.name = "message", .type = REPLY_STRING},
-};
-
-static const struct reply_node answer = OBJECT_NODE("", members);
+});
 
 static int check(const struct args *args, struct error *err)
 {
@@ -150,10 +142,12 @@ const struct command command_share = {
 	"path. Sessions that are still using the local estate get an error on their next "
 	"command.\n\n"
 	"If the estate is already shared, the command only writes the invitation file.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS(options),
+    EXAMPLES({
+	{"Share the estate", "share --database postgresql://db/lab --invitation team.json"},
+	{"Write another copy of the invitation file that other hosts use to connect",
+	    "share --invitation copy.json"},
+    }),
     .reply = &answer,
     .style = ANSWER_FIELDS,
     .progress = "Sharing the estate",

@@ -36,24 +36,12 @@ static const struct option_spec load_options[] = {
 	.help = "Replace the existing estate and everything in it"},
 };
 
-static const struct example save_examples[] = {
-    {"Save the estate", "snapshot save lab.snapshot"},
-    {"Save the estate again, overwriting the earlier snapshot",
-	"snapshot save lab.snapshot --replace"},
-};
-
-static const struct example load_examples[] = {
-    {"Restore the saved state", "snapshot load lab.snapshot --replace"},
-};
-
-static const struct reply_node save_members[] = {
+static const struct reply_node save_answer = OBJECT_OF({
     {.name = "path", .type = REPLY_STRING},
     {.name = "message", .type = REPLY_STRING},
-};
+});
 
-static const struct reply_node save_answer = OBJECT_NODE("", save_members);
-
-static const struct reply_node load_members[] = {
+static const struct reply_node load_answer = OBJECT_OF({
     {.name = "estate", .type = REPLY_STRING},
     SHARING_REPLY_FIELDS,
     {.name = "clusters", .type = REPLY_NUMBER},
@@ -61,9 +49,7 @@ static const struct reply_node load_members[] = {
     {.name = "backups", .type = REPLY_NUMBER},
     {.name = "replaced", .type = REPLY_BOOL},
     {.name = "config", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
-};
-
-static const struct reply_node load_answer = OBJECT_NODE("", load_members);
+});
 
 /* The snapshot has been saved or loaded by now, so a failure is only a warning. */
 static void warn_of_missing_keys(struct command_context *context, struct estate *estate)
@@ -192,10 +178,12 @@ const struct command command_snapshot_save = {
 	"logs. When you load it on a host that has no configuration, a default configuration is "
 	"created. To preserve this host's client settings, also copy the etc subdirectory of the "
 	"client directory (LOCALHSM_CLIENT).",
-    .options = save_options,
-    .n_options = ARRAY_LENGTH(save_options),
-    .examples = save_examples,
-    .n_examples = ARRAY_LENGTH(save_examples),
+    OPTIONS(save_options),
+    EXAMPLES({
+	{"Save the estate", "snapshot save lab.snapshot"},
+	{"Save the estate again, overwriting the earlier snapshot",
+	    "snapshot save lab.snapshot --replace"},
+    }),
     .reply = &save_answer,
     .style = ANSWER_FIELDS,
     .progress = "Saving the estate",
@@ -230,10 +218,8 @@ const struct command command_snapshot_load = {
 	"clusters that 'localhsm twin' created. In all other cases, the configuration isn't "
 	"changed. If the configuration doesn't match the restored clusters, a warning shows the "
 	"commands that update it.",
-    .options = load_options,
-    .n_options = ARRAY_LENGTH(load_options),
-    .examples = load_examples,
-    .n_examples = ARRAY_LENGTH(load_examples),
+    OPTIONS(load_options),
+    EXAMPLES({{"Restore the saved state", "snapshot load lab.snapshot --replace"}}),
     .reply = &load_answer,
     .style = ANSWER_FIELDS,
     .progress = "Loading the estate",

@@ -50,15 +50,6 @@ static const struct option_spec options[] = {
     [OPT_SAVE] = SAVE_OPTION(".html"),
 };
 
-static const struct example examples[] = {
-    {"Show the clusters in the default Region", "status"},
-    {"Show one cluster, given its ID or name", "status <CLUSTER_ID>"},
-    {"Show the clusters in another Region", "status --region eu-west-1"},
-    {"Also list the backups and subnets, and every user and key", "status --all"},
-    {"Print the status as JSON for a script", "status --output json"},
-    {"Create an HTML page that shows all Regions", "status --output html"},
-};
-
 /* Opens the Region of the chosen cluster. If 'cluster_id' is NULL, opens the usual Region. */
 static int open_region(struct estate *estate, const struct args *args, const char *cluster_id,
     struct estate **regional, struct error *err)
@@ -207,10 +198,15 @@ const struct command command_status = {
 	"once. Identical events share a row that shows their count and the latest time. For "
 	"key labels and the reasons for failed logins, see localhsm-audit-log(1). To view a "
 	"version of the page that updates automatically, run 'localhsm serve'.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS(options),
+    EXAMPLES({
+	{"Show the clusters in the default Region", "status"},
+	{"Show one cluster, given its ID or name", "status <CLUSTER_ID>"},
+	{"Show the clusters in another Region", "status --region eu-west-1"},
+	{"Also list the backups and subnets, and every user and key", "status --all"},
+	{"Print the status as JSON for a script", "status --output json"},
+	{"Create an HTML page that shows all Regions", "status --output html"},
+    }),
     .reply = &status_reply,
     .style = ANSWER_CLOUDHSM,
     .is_text = output_is_text,

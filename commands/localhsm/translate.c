@@ -35,12 +35,6 @@ static const struct option_spec options[] = {
 	.help = "Print a Markdown table of all commands and their translations"},
 };
 
-static const struct example examples[] = {
-    {"Translate a key_mgmt_util command", "translate genSymKey -t 31 -s 32 -l data"},
-    {"Translate a cloudhsm_mgmt_util command that refers to a user ID",
-	"translate --users 4=bob shareKey 6 4 1"},
-};
-
 static int check(const struct args *args, struct error *err)
 {
 	if (args_has(args, OPT_TABLE) && (args_has(args, OPT_LINE) || args_has(args, OPT_USERS)))
@@ -154,10 +148,12 @@ const struct command command_translate = {
 	"Differences in behavior between the old and new commands are reported on standard error. "
 	"The exit status is 1 if you must complete the translation by hand. A command that has no "
 	"equivalent is left unchanged in the script.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS(options),
+    EXAMPLES({
+	{"Translate a key_mgmt_util command", "translate genSymKey -t 31 -s 32 -l data"},
+	{"Translate a cloudhsm_mgmt_util command that refers to a user ID",
+	    "translate --users 4=bob shareKey 6 4 1"},
+    }),
     .style = ANSWER_LINES,
     .flags = COMMAND_PRIVATE,
     .check = check,

@@ -56,60 +56,6 @@ static const struct option_spec options[] = {
     [OPT_SAVE] = SAVE_OPTION(".html or .md"),
 };
 
-static const struct example examples[] = {
-    {"Create a twin of each cluster that an inventory describes",
-	"twin lists --password Passw0rd!"},
-};
-
-static const struct reply_node cluster_fields[] = {
-    {.name = "cluster-id", .type = REPLY_STRING},
-    {.name = "region", .type = REPLY_STRING},
-    {.name = "hsm-type", .type = REPLY_STRING},
-    {.name = "mode", .type = REPLY_STRING},
-    {.name = "hsms", .type = REPLY_NUMBER},
-    {.name = "users", .type = REPLY_NUMBER},
-    {.name = "keys", .type = REPLY_NUMBER},
-    {.name = "backups", .type = REPLY_NUMBER},
-    {.name = "complete", .type = REPLY_BOOL},
-};
-
-static const struct reply_node cluster_node = OBJECT_NODE("", cluster_fields);
-
-static const struct reply_node note_fields[] = {
-    OPTIONAL_STRING("cluster-id"),
-    {.name = "what", .type = REPLY_STRING},
-    {.name = "reason", .type = REPLY_STRING},
-    {.name = "gap", .type = REPLY_BOOL},
-};
-
-static const struct reply_node note_node = OBJECT_NODE("", note_fields);
-
-static const struct reply_node members[] = {
-    {.name = "complete", .type = REPLY_BOOL},
-    LIST_NODE("clusters", &cluster_node),
-    LIST_NODE("differences", &note_node),
-    OPTIONAL_STRING("user-keys"),
-    {.name = "config", .type = REPLY_STRING},
-};
-
-static const struct reply_node answer = OBJECT_NODE("", members);
-
-static void show_cluster(
-    struct reply *reply, const struct saved_inventory *twin, const struct listed_cluster *cluster)
-{
-	reply_object(reply, NULL);
-	reply_string(reply, "cluster-id", cluster->cluster_id);
-	reply_string(reply, "region", cluster->region);
-	reply_string(reply, "hsm-type", hsm_type_name(cluster->type));
-	reply_string(reply, "mode", cluster_mode_name(cluster->mode));
-	reply_number(reply, "hsms", cluster->n_hsms);
-	reply_number(reply, "users", cluster->n_users);
-	reply_number(reply, "keys", cluster->n_keys - cluster->n_refused);
-	reply_number(reply, "backups", cluster->n_backups);
-	reply_bool(reply, "complete", saved_inventory_count_gaps(twin, cluster) == 0);
-	reply_end(reply);
-}
-
 static bool has_user_keys(const struct saved_inventory *twin)
 {
 	for (size_t i = 0; i < twin->n_clusters; i++) {
@@ -119,23 +65,6 @@ static bool has_user_keys(const struct saved_inventory *twin)
 		}
 	}
 	return false;
-}
-
-static void show_notes(struct reply *reply, const struct saved_inventory *twin, bool gaps)
-{
-	for (size_t i = 0; i < twin->n_notes; i++) {
-		const struct reader_note *note = &twin->notes[i];
-
-		if (note->is_gap != gaps)
-			continue;
-		reply_object(reply, NULL);
-		if (note->cluster_id[0] != '\0')
-			reply_string(reply, "cluster-id", note->cluster_id);
-		reply_string(reply, "what", note->what);
-		reply_string(reply, "reason", note->reason);
-		reply_bool(reply, "gap", note->is_gap);
-		reply_end(reply);
-	}
 }
 
 static void warn_about_gaps(
@@ -165,23 +94,6 @@ static void warn_about_gaps(
 	}
 }
 
-static void show_json(
-    struct reply *reply, const struct saved_inventory *twin, const char *keys, const char *config)
-{
-	reply_bool(reply, "complete", saved_inventory_count_gaps(twin, NULL) == 0);
-	reply_array(reply, "clusters");
-	for (size_t i = 0; i < twin->n_clusters; i++)
-		show_cluster(reply, twin, &twin->clusters[i]);
-	reply_end(reply);
-	reply_array(reply, "differences");
-	show_notes(reply, twin, true);
-	show_notes(reply, twin, false);
-	reply_end(reply);
-	if (keys)
-		reply_string(reply, "user-keys", keys);
-	reply_string(reply, "config", config);
-}
-
 static void show(struct command_context *context, const struct host *host, const struct args *args,
     struct reply *reply, const struct saved_inventory *twin, const char *keys)
 {
@@ -191,7 +103,7 @@ static void show(struct command_context *context, const struct host *host, const
 	output_name_clusters(&output, host->estate);
 	do {
 		if (output.format == OUTPUT_JSON)
-			show_json(reply, twin, keys, config);
+			twin_write_json(reply_members(reply), twin, keys, config);
 		else
 			twin_write_page(&output.text, twin, keys, config, output.medium);
 	} while (output_next(&output, context));
@@ -348,11 +260,12 @@ const struct command command_twin = {
 	"them. To see a summary of those commands, run 'localhsm report'. If localhsm can't "
 	"create one of the twins, it creates none of them and leaves the client configuration "
 	"unchanged.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
-    .reply = &answer,
+    OPTIONS(options),
+    EXAMPLES({
+	{"Create a twin of each cluster that an inventory describes",
+	    "twin lists --password Passw0rd!"},
+    }),
+    .reply = &twin_reply,
     .style = ANSWER_CLOUDHSM,
     .is_text = output_is_text,
     .progress = "Reading the inventory",

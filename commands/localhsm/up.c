@@ -139,22 +139,8 @@ static const struct option_spec options[] = {
 	    "other"},
 };
 
-static const struct example examples[] = {
-    {"Create a FIPS-mode cluster with two hsm2m.medium HSMs", "up --admin-password Passw0rd!"},
-    {"Create a cluster named staging", "up --admin-password Passw0rd! --name staging"},
-    {"Create a cluster with a crypto user",
-	"up --admin-password Passw0rd! --crypto-user alice:Passw0rd!"},
-    {"Create a cluster in which two of three admins must approve changes",
-	"up --admin-password Passw0rd! --admins 3 --quorum 2"},
-    {"Create an hsm1.medium cluster to use as the source of a rehearsal",
-	"up --hsm-type hsm1.medium --admin-password Passw0rd!"},
-    {"Clone a cluster, given its ID or name", "up --clone-of <CLUSTER_ID> --name green"},
-    {"Clone a cluster from one of its backups", "up --source-backup-id <BACKUP_ID>"},
-    {"Create a Luna appliance with one partition", "up --hsm-type luna --admin-password Passw0rd!"},
-};
-
 /* Either a cluster and its configuration, or appliances. */
-static const struct reply_node members[] = {
+static const struct reply_node answer = OBJECT_OF({
     OPTIONAL_STRING("cluster-id"),
     OPTIONAL_STRING("hsm-type"),
     OPTIONAL_STRING("mode"),
@@ -165,9 +151,7 @@ static const struct reply_node members[] = {
     OPTIONAL_STRING("user-keys"),
     OPTIONAL_STRING("config"),
     {"appliances", REPLY_ARRAY, REPLY_OPTIONAL, &status_appliance_reply, 1},
-};
-
-static const struct reply_node answer = OBJECT_NODE("", members);
+});
 
 static void show(
     struct reply *reply, const struct cluster_view *cluster, const char *name, const char *home, const char *config)
@@ -417,10 +401,21 @@ const struct command command_up = {
 	"cluster. By default, it creates one appliance in NON_FIPS mode. Each appliance is "
 	"initialized with the admin password. Its partitions are named partition1, partition2, "
 	"and so on, and appear as slots in the ckdemo and cmu tools.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS(options),
+    EXAMPLES({
+	{"Create a FIPS-mode cluster with two hsm2m.medium HSMs", "up --admin-password Passw0rd!"},
+	{"Create a cluster named staging", "up --admin-password Passw0rd! --name staging"},
+	{"Create a cluster with a crypto user",
+	    "up --admin-password Passw0rd! --crypto-user alice:Passw0rd!"},
+	{"Create a cluster in which two of three admins must approve changes",
+	    "up --admin-password Passw0rd! --admins 3 --quorum 2"},
+	{"Create an hsm1.medium cluster to use as the source of a rehearsal",
+	    "up --hsm-type hsm1.medium --admin-password Passw0rd!"},
+	{"Clone a cluster, given its ID or name", "up --clone-of <CLUSTER_ID> --name green"},
+	{"Clone a cluster from one of its backups", "up --source-backup-id <BACKUP_ID>"},
+	{"Create a Luna appliance with one partition",
+	    "up --hsm-type luna --admin-password Passw0rd!"},
+    }),
     .reply = &answer,
     .style = ANSWER_FIELDS,
     .check = check,

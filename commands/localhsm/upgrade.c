@@ -5,19 +5,13 @@
 #include "commands/localhsm/app.h"
 #include "commands/localhsm/sharing.h"
 
-static const struct example examples[] = {
-    {"Upgrade the estate after installing a new version of localhsm", "upgrade"},
-};
-
-static const struct reply_node members[] = {
+static const struct reply_node answer = OBJECT_OF({
     {.name = "estate", .type = REPLY_STRING},
     SHARING_REPLY_FIELDS,
     {.name = "previous-schema", .type = REPLY_NUMBER, .flags = REPLY_OPTIONAL},
     {.name = "schema", .type = REPLY_NUMBER, .flags = REPLY_OPTIONAL},
     {.name = "message", .type = REPLY_STRING},
-};
-
-static const struct reply_node answer = OBJECT_NODE("", members);
+});
 
 static const char *message_of(const struct share_view *view, int from, int to)
 {
@@ -72,8 +66,7 @@ const struct command command_upgrade = {
 	"REPLICA IDENTITY property, which PostgreSQL needs for logical replication.\n\n"
 	"You don't need this command for a local estate, which is upgraded automatically when a "
 	"newer version opens it.",
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    EXAMPLES({{"Upgrade the estate after installing a new version of localhsm", "upgrade"}}),
     .reply = &answer,
     .style = ANSWER_FIELDS,
     .progress = "Upgrading the estate",

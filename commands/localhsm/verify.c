@@ -53,13 +53,6 @@ static const struct option_spec options[] = {
     [OPT_SAVE] = SAVE_OPTION(".html, .md, or .xml (JUnit)"),
 };
 
-static const struct example examples[] = {
-    {"Verify a migration after the runbook has finished",
-	"verify --plan runbook/plan.json --inventory runbook/lists-real"},
-    {"Create an HTML report for an auditor",
-	"verify --plan runbook/plan.json --inventory runbook/lists-real --output html"},
-};
-
 static int run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
 {
@@ -124,10 +117,13 @@ const struct command command_verify = {
 	"file. Users, MFA, registered signing keys, quorum values, and trust anchors for mutual "
 	"TLS are also compared. If the destination has stricter security settings than the source "
 	"but is still usable, localhsm reports the difference but doesn't treat it as a failure.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS(options),
+    EXAMPLES({
+	{"Verify a migration after the runbook has finished",
+	    "verify --plan runbook/plan.json --inventory runbook/lists-real"},
+	{"Create an HTML report for an auditor",
+	    "verify --plan runbook/plan.json --inventory runbook/lists-real --output html"},
+    }),
     .reply = &verify_reply,
     .style = ANSWER_CLOUDHSM,
     .is_text = output_is_text,

@@ -68,14 +68,11 @@ int sdk3_role(const char *type, enum user_role *role, struct error *err)
 	return error_raise(err, ERR_USER_TYPE);
 }
 
-static const struct example help_examples[] = {{"List the commands", "help"}};
-
 const struct command sdk3_help = {
     .path = "help",
     .summary = "Displays this information",
     .description = "Lists the commands. If you specify a command, shows that command's syntax.",
-    .examples = help_examples,
-    .n_examples = ARRAY_LENGTH(help_examples),
+    EXAMPLES({{"List the commands", "help"}}),
     .style = ANSWER_LINES,
     .flags = COMMAND_HELP,
 };

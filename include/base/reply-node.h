@@ -55,6 +55,9 @@ struct reply_node {
 		.n_children = ARRAY_LENGTH(fields),                                                \
 	}
 
+/* Declares the root object or an array element. The argument is an initializer list of fields. */
+#define OBJECT_OF(...) OBJECT_NODE("", ((const struct reply_node[])__VA_ARGS__))
+
 /* Declares an array. 'element' points to the node that describes each element. */
 #define LIST_NODE(node_name, element)                                                              \
 	{                                                                                          \

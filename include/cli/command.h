@@ -167,6 +167,15 @@ struct example {
 	const char *command;     /* The command line, without the program's name. */
 };
 
+/* These macros set the options of a struct command, from a named array or from the arguments. */
+#define OPTIONS(array) .options = (array), .n_options = ARRAY_LENGTH(array)
+#define OPTIONS_OF(...) OPTIONS(((const struct option_spec[]){__VA_ARGS__}))
+
+/* Sets the examples of a struct command. The argument is an initializer list of struct example. */
+#define EXAMPLES(...)                                                                              \
+	.examples = (const struct example[])__VA_ARGS__,                                           \
+	.n_examples = ARRAY_LENGTH(((const struct example[])__VA_ARGS__))
+
 /*
  * The output format of a command. For ANSWER_AWS, the framework also adds the options --query,
  * --output, --no-cli-pager, and --no-paginate.

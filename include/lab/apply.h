@@ -9,9 +9,10 @@
 #define LOCALHSM_LAB_APPLY_H
 
 #include "base/pool.h"
+#include "base/reply-node.h"
 #include "lab/up.h"
 
-struct json;
+struct json_writer;
 struct lab_plan;
 
 /* Returns the value of an environment variable, or NULL if it is not set, as getenv() does. */
@@ -97,11 +98,11 @@ struct lab_report {
 	} * kms_keys;
 	size_t n_key_stores, n_kms_keys;
 };
-#define LAB_REPORT_INIT                                                                            \
-	{                                                                                          \
-		.n_items = 0                                                                       \
-	}
 void lab_report_done(struct lab_report *report);
+/* lab_report_reply declares the JSON fields that lab_report_write_json() adds to an open object. */
+extern const struct reply_node lab_report_reply;
+void lab_report_write_json(
+    struct json_writer *out, const struct lab_report *report, const char *config);
 
 /*
  * Creates and updates resources until they match the plan. A plan can be applied only once.

@@ -10,6 +10,7 @@
 #define LOCALHSM_LAB_TWIN_H
 
 #include "base/attributes.h"
+#include "base/reply-node.h"
 #include "base/secret.h"
 #include "lab/document.h"
 #include "lab/inventory-reader.h"
@@ -18,6 +19,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+struct json_writer;
 struct lab;
 struct store;
 
@@ -76,6 +78,10 @@ MUST_CHECK int twin_write(const struct lab *lab, struct saved_inventory *twin, s
  */
 void twin_write_page(struct bytes *out, const struct saved_inventory *twin, const char *user_keys,
     const char *config, struct page_medium medium);
+/* Adds the same report to an open JSON object. twin_reply declares its fields. */
+void twin_write_json(struct json_writer *out, const struct saved_inventory *twin,
+    const char *user_keys, const char *config);
+extern const struct reply_node twin_reply;
 
 /*
  * Records how a twin differs from the real cluster. Differences arise if the cluster's inventory

@@ -64,9 +64,6 @@ struct tool_action {
 	TEXT(0, "aws-port", "PORT", "Accepted for compatibility, but ignored", 0), \
 	FLAG('q', "quiet", "Do not print warnings", OPTION_ANYWHERE), \
 	FLAG('v', "verbose", "Accepted for compatibility, but ignored", OPTION_ANYWHERE)
-#define OPTIONS(...) \
-	.options = (const struct option_spec[]){__VA_ARGS__}, \
-	.n_options = sizeof((const struct option_spec[]){__VA_ARGS__}) / sizeof(struct option_spec)
 /*
  * Initializes the fields that every command definition needs. 'words' is appended to the example
  * command line in the command's help.

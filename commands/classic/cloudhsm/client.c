@@ -163,7 +163,7 @@ const struct command tool_register = {
 	" -C <CLIENT_ARN> -G <HAPG_ARN>"),
     .description = "Registers the client on each HSM in the group, and assigns the group's "
 		   "partitions to the client.",
-    OPTIONS(CLIENT_ARN, HAPG_ARN, COMMON_OPTIONS),
+    OPTIONS_OF(CLIENT_ARN, HAPG_ARN, COMMON_OPTIONS),
     ACTION(register_client),
 };
 
@@ -172,7 +172,7 @@ const struct command tool_deregister = {
 	" -C <CLIENT_ARN> -G <HAPG_ARN>"),
     .description = "Revokes the client's access to the group's partitions. If the client has no "
 		   "other partitions on an HSM, it is also deleted from that HSM.",
-    OPTIONS(CLIENT_ARN, HAPG_ARN, COMMON_OPTIONS),
+    OPTIONS_OF(CLIENT_ARN, HAPG_ARN, COMMON_OPTIONS),
     ACTION(deregister_client),
 };
 
@@ -182,7 +182,7 @@ const struct command tool_get_configuration = {
     .description =
 	"Writes the files Chrystoki.conf and CAFile.pem. The simulated ckdemo and cmu don't need "
 	"these files. They automatically find the partitions that are assigned to the client.",
-    OPTIONS(CLIENT_ARN, REQUIRED_OPTION('G', "hapg-arns", OPTION_LIST, "ARNs of the groups"),
+    OPTIONS_OF(CLIENT_ARN, REQUIRED_OPTION('G', "hapg-arns", OPTION_LIST, "ARNs of the groups"),
 	TEXT('f', "cert-directory", "DIRECTORY", "Directory for CAFile.pem", OPTION_NOT_EMPTY),
 	TEXT(
 	    'F', "config-directory", "DIRECTORY", "Directory for Chrystoki.conf", OPTION_NOT_EMPTY),

@@ -282,7 +282,7 @@ const struct command tool_clone_hapg = {
     .description = "Synchronizes the partitions of two groups. All of the partitions must have the "
 		   "same password and cloning domain. Objects are copied in both directions, so "
 		   "the source group also changes.",
-    OPTIONS(ARN('S', "src-hapg-arn", "the source"), ARN('D', "dest-hapg-arn", "the destination"),
+    OPTIONS_OF(ARN('S', "src-hapg-arn", "the source"), ARN('D', "dest-hapg-arn", "the destination"),
 	REQUIRED_OPTION(0, "hapg-password", OPTION_SECRET, "Password of the partitions"), FORCE,
 	COMMON_OPTIONS),
     ACTION(clone_hapg, WARNING),
@@ -298,7 +298,7 @@ const struct command tool_clone_hsm = {
 	"The command prompts for each partition's password and cloning domain. If a partition "
 	"exists on both HSMs, its objects are copied in both directions. For --so-password, "
 	"specify the security officer's password on the destination HSM.",
-    OPTIONS(ARN('S', "src-hsm-arn", "the source"), ARN('D', "dest-hsm-arn", "the destination"),
+    OPTIONS_OF(ARN('S', "src-hsm-arn", "the source"), ARN('D', "dest-hsm-arn", "the destination"),
 	SO_PASSWORD, FORCE, COMMON_OPTIONS),
     ACTION(clone_hsm, WARNING),
 };

@@ -178,8 +178,8 @@ const struct command tool_initialize = {
 	" -H <NEW_HSM_ARN> --label hsm3 -d localhsm --so-password so-password"),
     .description = "Sets the label, the security officer's password, and the cloning domain of a "
 		   "new or erased (zeroized) HSM.",
-    OPTIONS(HSM_ARN, REQUIRED_OPTION('l', "label", OPTION_STRING, "Label of the HSM"), SO_PASSWORD,
-	CLONING_DOMAIN, COMMON_OPTIONS),
+    OPTIONS_OF(HSM_ARN, REQUIRED_OPTION('l', "label", OPTION_STRING, "Label of the HSM"),
+	SO_PASSWORD, CLONING_DOMAIN, COMMON_OPTIONS),
     ACTION(initialize),
 };
 
@@ -191,7 +191,7 @@ const struct command tool_add_hsm = {
 		   "partitions in a group must have the same password and cloning domain, but this "
 		   "command doesn't check that. Afterward, run register-client-to-hapg again so "
 		   "that clients can use the new partition.",
-    OPTIONS(HSM_ARN, HAPG_ARN, SO_PASSWORD,
+    OPTIONS_OF(HSM_ARN, HAPG_ARN, SO_PASSWORD,
 	REQUIRED_OPTION(0, "partition-password", OPTION_SECRET, "Password of the new partition"),
 	CLONING_DOMAIN, COMMON_OPTIONS),
     ACTION(add_hsm),
@@ -202,6 +202,6 @@ const struct command tool_remove_hsm = {
 	" -H <HSM_ARN> -G <HAPG_ARN> --so-password so-password --force"),
     .description =
 	"Deletes the partition that add-hsm-to-hapg created on the HSM, including all of its keys.",
-    OPTIONS(HSM_ARN, HAPG_ARN, SO_PASSWORD, FORCE, COMMON_OPTIONS),
+    OPTIONS_OF(HSM_ARN, HAPG_ARN, SO_PASSWORD, FORCE, COMMON_OPTIONS),
     ACTION(remove_hsm, "This deletes the group's partition on the HSM, and all keys in it."),
 };

@@ -121,7 +121,7 @@ const struct command tool_create_hsm = {
     .description =
 	"Creates an uninitialized HSM. You must type 5000 to confirm the "
 	"fee, but localhsm charges nothing. When the HSM's status is RUNNING, run initialize-hsm.",
-    OPTIONS(NETWORK_OPTIONS(OPTION_REQUIRED),
+    OPTIONS_OF(NETWORK_OPTIONS(OPTION_REQUIRED),
 	REQUIRED_OPTION(0, "ssh-public-key-file", OPTION_PATH,
 	    "SSH public key for the appliance's manager account"),
 	FLAG(0, "fips-certified", "Use firmware 6.10.9", OPTION_LATER),
@@ -135,7 +135,7 @@ const struct command tool_modify_hsm = {
 	" -H <HSM_ARN> --hsm-ip 10.0.0.20 --force"),
     .description = "Changes the network settings of an HSM whose status is RUNNING. A new subnet "
 		   "must be in the same Availability Zone as the current subnet.",
-    OPTIONS(HSM_ARN, NETWORK_OPTIONS(0), FORCE, COMMON_OPTIONS),
+    OPTIONS_OF(HSM_ARN, NETWORK_OPTIONS(0), FORCE, COMMON_OPTIONS),
     ACTION(call, "A real HSM can be offline for 15 minutes after this change.", "ModifyHsm"),
 };
 
@@ -143,14 +143,14 @@ const struct command tool_delete_hsm = {
     TOOL_COMMAND("delete-hsm", "Delete a zeroized HSM", " -H <NEW_HSM_ARN> --force"),
     .description = "Deletes an HSM. You must first erase (zeroize) the HSM by running 'hsm "
 		   "factoryReset' in lunash.",
-    OPTIONS(HSM_ARN, FORCE, COMMON_OPTIONS),
+    OPTIONS_OF(HSM_ARN, FORCE, COMMON_OPTIONS),
     ACTION(call, "This deletes the HSM. The HSM must already be zeroized.", "DeleteHsm"),
 };
 
 const struct command tool_describe_hsm = {
     TOOL_COMMAND("describe-hsm", "Describe an HSM", " -H <HSM_ARN>"),
     .description = "Shows an HSM's status, IP address, and partitions.",
-    OPTIONS(HSM_ARN, COMMON_OPTIONS),
+    OPTIONS_OF(HSM_ARN, COMMON_OPTIONS),
     ACTION(call, NULL, "DescribeHsm"),
 };
 
@@ -158,7 +158,7 @@ const struct command tool_list_hsms = {
     TOOL_COMMAND("list-hsms", "List the HSMs", ""),
     .description =
 	"Lists the ARNs of the HSMs in the Region, except those whose status is TERMINATED.",
-    OPTIONS(COMMON_OPTIONS),
+    OPTIONS_OF(COMMON_OPTIONS),
     ACTION(call, NULL, "ListHsms"),
 };
 
@@ -166,7 +166,7 @@ const struct command tool_create_hapg = {
     TOOL_COMMAND("create-hapg", "Create an HA partition group", " --group-label payments"),
     .description = "Creates an empty high-availability (HA) partition group. To add HSMs to the "
 		   "group, run add-hsm-to-hapg.",
-    OPTIONS(
+    OPTIONS_OF(
 	REQUIRED_OPTION('l', "group-label", OPTION_STRING, "Label of the group"), COMMON_OPTIONS),
     ACTION(call, NULL, "CreateHapg"),
 };
@@ -174,7 +174,7 @@ const struct command tool_create_hapg = {
 const struct command tool_delete_hapg = {
     TOOL_COMMAND("delete-hapg", "Delete an HA partition group", " -G <HAPG_ARN> --force"),
     .description = "Deletes a group. Its partitions and their keys remain on the HSMs.",
-    OPTIONS(HAPG_ARN, FORCE, COMMON_OPTIONS),
+    OPTIONS_OF(HAPG_ARN, FORCE, COMMON_OPTIONS),
     ACTION(call, "This deletes the group. Its partitions and their keys remain on the HSMs.",
 	"DeleteHapg"),
 };
@@ -182,14 +182,14 @@ const struct command tool_delete_hapg = {
 const struct command tool_describe_hapg = {
     TOOL_COMMAND("describe-hapg", "Describe an HA partition group", " -G <HAPG_ARN>"),
     .description = "Shows a group's label, state, and partitions.",
-    OPTIONS(HAPG_ARN, COMMON_OPTIONS),
+    OPTIONS_OF(HAPG_ARN, COMMON_OPTIONS),
     ACTION(call, NULL, "DescribeHapg"),
 };
 
 const struct command tool_list_hapgs = {
     TOOL_COMMAND("list-hapgs", "List the HA partition groups", ""),
     .description = "Lists the ARNs of the HA partition groups in the Region.",
-    OPTIONS(COMMON_OPTIONS),
+    OPTIONS_OF(COMMON_OPTIONS),
     ACTION(call, NULL, "ListHapgs"),
 };
 
@@ -198,7 +198,7 @@ const struct command tool_create_client = {
     .description =
 	"Creates a client from its certificate. The certificate's common name must be the client's "
 	"host name. In localhsm, the host name is localhost unless you set LOCALHSM_LUNA_CLIENT.",
-    OPTIONS(
+    OPTIONS_OF(
 	REQUIRED_OPTION('t', "certificate-file", OPTION_PATH, "Client certificate in PEM format"),
 	COMMON_OPTIONS),
     ACTION(create_client, NULL, "CreateLunaClient"),
@@ -209,21 +209,21 @@ const struct command tool_delete_client = {
     .description =
 	"Deletes a client from the CloudHSM Classic service. This command doesn't remove the "
 	"client's registration from the HSMs, so run deregister-client-from-hapg first.",
-    OPTIONS(CLIENT_ARN, COMMON_OPTIONS),
+    OPTIONS_OF(CLIENT_ARN, COMMON_OPTIONS),
     ACTION(call, NULL, "DeleteLunaClient"),
 };
 
 const struct command tool_describe_client = {
     TOOL_COMMAND("describe-client", "Describe a client", " -C <CLIENT_ARN>"),
     .description = "Shows a client's label and certificate.",
-    OPTIONS(CLIENT_ARN, COMMON_OPTIONS),
+    OPTIONS_OF(CLIENT_ARN, COMMON_OPTIONS),
     ACTION(call, NULL, "DescribeLunaClient"),
 };
 
 const struct command tool_list_clients = {
     TOOL_COMMAND("list-clients", "List the clients", ""),
     .description = "Lists the ARNs of the clients in the Region.",
-    OPTIONS(COMMON_OPTIONS),
+    OPTIONS_OF(COMMON_OPTIONS),
     ACTION(call, NULL, "ListLunaClients"),
 };
 
@@ -231,7 +231,7 @@ const struct command tool_add_tag = {
     TOOL_COMMAND("add-tag-to-resource", "Tag an HSM",
 	" --resource-arn <HSM_ARN> --key team --value payments"),
     .description = "Adds a tag to an HSM. If the tag already exists, its value is replaced.",
-    OPTIONS(RESOURCE_ARN, REQUIRED_OPTION(0, "key", OPTION_STRING, "Key of the tag"),
+    OPTIONS_OF(RESOURCE_ARN, REQUIRED_OPTION(0, "key", OPTION_STRING, "Key of the tag"),
 	REQUIRED_OPTION(0, "value", OPTION_STRING, "Value of the tag"), COMMON_OPTIONS),
     ACTION(add_tag, NULL, "AddTagsToResource"),
 };
@@ -240,7 +240,7 @@ const struct command tool_remove_tags = {
     TOOL_COMMAND("remove-tags-from-resource", "Remove tags from an HSM",
 	" --resource-arn <HSM_ARN> --keys team"),
     .description = "Removes tags from an HSM. Tag keys that don't exist are ignored.",
-    OPTIONS(
+    OPTIONS_OF(
 	RESOURCE_ARN, REQUIRED_OPTION(0, "keys", OPTION_LIST, "Keys of the tags"), COMMON_OPTIONS),
     ACTION(remove_tags, NULL, "RemoveTagsFromResource"),
 };
@@ -248,6 +248,6 @@ const struct command tool_remove_tags = {
 const struct command tool_list_tags = {
     TOOL_COMMAND("list-tags-for-resource", "List the tags of an HSM", " --resource-arn <HSM_ARN>"),
     .description = "Lists the key and value of each tag on an HSM.",
-    OPTIONS(RESOURCE_ARN, COMMON_OPTIONS),
+    OPTIONS_OF(RESOURCE_ARN, COMMON_OPTIONS),
     ACTION(call, NULL, "ListTagsForResource"),
 };

@@ -19,8 +19,7 @@ static const struct command version = {
     .summary = "Show the version of the tools",
     .description =
 	"Shows the version of the CloudHSM Classic CLI tools that this program simulates.",
-    .examples = &(const struct example){"Show the version", "version"},
-    .n_examples = 1,
+    EXAMPLES({{"Show the version", "version"}}),
     .style = ANSWER_LINES,
     .run = show_version,
 };

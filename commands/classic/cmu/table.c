@@ -7,8 +7,7 @@ const struct command cmu_help = {
     .path = "help",
     .summary = "List the commands",
     .description = "Lists the commands. If you specify a command, shows that command's options.",
-    .examples = &(const struct example){"Show the options of import", "help import"},
-    .n_examples = 1,
+    EXAMPLES({{"Show the options of import", "help import"}}),
     .style = ANSWER_LINES,
     .flags = COMMAND_HELP,
 };

@@ -51,10 +51,6 @@ struct lunash_action {
 	{                                                                                          \
 		function                                                                           \
 	}
-#define OPTIONS(...)                                                                               \
-	.options = (const struct option_spec[]){__VA_ARGS__},                                      \
-	.n_options =                                                                               \
-	    sizeof((const struct option_spec[]){__VA_ARGS__}) / sizeof(struct option_spec)
 #define EXAMPLE(explanation, line)                                                                 \
 	.examples = &(const struct example){explanation, line}, .n_examples = 1
 

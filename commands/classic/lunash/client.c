@@ -45,7 +45,7 @@ const struct command lunash_client_register = {
 	"Registers a host as a client. By default, ckdemo and cmu identify themselves as localhost "
 	"(127.0.0.1). To use a different host name, set LOCALHSM_LUNA_CLIENT. A real appliance "
 	"also requires the client's certificate, but localhsm doesn't.",
-    OPTIONS(CLIENT_OPTION, HOST_OPTION("hostname", "name"), HOST_OPTION("ip", "address")),
+    OPTIONS_OF(CLIENT_OPTION, HOST_OPTION("hostname", "name"), HOST_OPTION("ip", "address")),
     EXAMPLE("Register a host", "client register -client web -hostname web.example.com"),
     ACTION(register_client, LUNASH_PRINTS_SUCCESS),
 };
@@ -70,7 +70,7 @@ const struct command lunash_client_delete = {
     .summary = "Delete a client",
     .description = "Deletes a client's registration. The partitions that were assigned to the "
 		   "client remain on the HSM.",
-    OPTIONS(CLIENT_OPTION, FORCE_OPTION),
+    OPTIONS_OF(CLIENT_OPTION, FORCE_OPTION),
     EXAMPLE("Delete a client", "client delete -client localhost -force"),
     ACTION(delete_client, LUNASH_PRINTS_SUCCESS),
 };
@@ -121,7 +121,7 @@ const struct command lunash_client_show = {
     .summary = "Show a client",
     .description = "Shows a client's host name or IP address, and the partitions that are assigned "
 		   "to the client.",
-    OPTIONS(CLIENT_OPTION),
+    OPTIONS_OF(CLIENT_OPTION),
     EXAMPLE("Show a client", "client show -client localhost"),
     ACTION(show, 0),
 };
@@ -140,7 +140,7 @@ const struct command lunash_client_assign = {
     .summary = "Assign a partition to a client",
     .description = "Gives a client access to a partition. The partition appears on the client as a "
 		   "PKCS #11 slot.",
-    OPTIONS(CLIENT_OPTION, PARTITION_OPTION),
+    OPTIONS_OF(CLIENT_OPTION, PARTITION_OPTION),
     EXAMPLE("Assign a partition", "client assignPartition -client web -partition partition1"),
     ACTION(assign, LUNASH_PARTITION | LUNASH_PRINTS_SUCCESS),
 };
@@ -158,7 +158,7 @@ const struct command lunash_client_revoke = {
     .path = "client revokePartition",
     .summary = "Revoke a partition from a client",
     .description = "Revokes a client's access to a partition.",
-    OPTIONS(CLIENT_OPTION, PARTITION_OPTION),
+    OPTIONS_OF(CLIENT_OPTION, PARTITION_OPTION),
     EXAMPLE("Revoke a partition", "client revokePartition -client localhost -partition partition1"),
     ACTION(revoke_partition, LUNASH_PARTITION | LUNASH_PRINTS_SUCCESS),
 };

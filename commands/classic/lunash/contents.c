@@ -67,7 +67,7 @@ const struct command lunash_partition_contents = {
     .summary = "List the objects of a partition",
     .description = "Lists the label, type, and handle of each object in a partition. The partition "
 		   "doesn't have to be assigned to a client.",
-    OPTIONS(PARTITION_OPTION, SECRET_OPTION("password", "PIN of the Crypto Officer")),
+    OPTIONS_OF(PARTITION_OPTION, SECRET_OPTION("password", "PIN of the Crypto Officer")),
     EXAMPLE("List the objects", "partition showContents -partition partition1 -password password"),
     ACTION(show_contents, LUNASH_PARTITION),
 };

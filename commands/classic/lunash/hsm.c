@@ -41,7 +41,7 @@ const struct command lunash_hsm_init = {
 	"Sets the label, the HSM Administrator's password, and the cloning domain of a new or "
 	"erased (zeroized) HSM. To reinitialize an HSM, you must enter its current password. "
 	"Reinitializing erases all partitions, but keeps the cloning domain and the policies.",
-    OPTIONS(NAME_OPTION("label", "label of the HSM"),
+    OPTIONS_OF(NAME_OPTION("label", "label of the HSM"),
 	SECRET_OPTION("password", "password of the HSM Administrator"),
 	SECRET_OPTION("domain", "cloning domain of a zeroized HSM"), FORCE_OPTION),
     EXAMPLE("Initialize the HSM without prompts",
@@ -68,7 +68,7 @@ const struct command lunash_hsm_factory_reset = {
 	"objects. No login is required. The HSM's policies, the auditor, the registered clients, "
 	"and the syslog are kept. A real appliance accepts this command only on its serial "
 	"console. To erase a real HSM over SSH, run 'hsm login' with a wrong password three times.",
-    OPTIONS(FORCE_OPTION),
+    OPTIONS_OF(FORCE_OPTION),
     EXAMPLE("Zeroize the HSM", "hsm factoryReset -force"),
     ACTION(factory_reset, LUNASH_PRINTS_SUCCESS),
 };
@@ -88,7 +88,7 @@ const struct command lunash_hsm_update = {
     .summary = "Update the firmware to 6.20.2",
     .description = "Installs firmware version 6.20.2. The update ends all logins, but keeps the "
 		   "partitions. The HSM Administrator must be logged in.",
-    OPTIONS(FORCE_OPTION),
+    OPTIONS_OF(FORCE_OPTION),
     EXAMPLE("Update the firmware", "hsm update firmware -force"),
     ACTION(update, LUNASH_SO | LUNASH_PRINTS_SUCCESS),
 };
@@ -111,7 +111,7 @@ const struct command lunash_hsm_rollback = {
     .summary = "Roll back the firmware to 6.10.9",
     .description = "Installs firmware version 6.10.9, which is FIPS-validated. The rollback erases "
 		   "(zeroizes) the HSM. The HSM Administrator must be logged in.",
-    OPTIONS(FORCE_OPTION),
+    OPTIONS_OF(FORCE_OPTION),
     EXAMPLE("Roll back to the older firmware", "hsm firmware rollback -force"),
     ACTION(rollback, LUNASH_SO | LUNASH_PRINTS_SUCCESS),
 };

@@ -55,7 +55,7 @@ const struct command lunash_partition_create = {
     .description = "Creates a partition. An HSM can have up to 20 partitions, and by default each "
 		   "gets one twentieth of the HSM's storage. To let a client use the partition, "
 		   "run 'client assignPartition'. The HSM Administrator must be logged in.",
-    OPTIONS(PARTITION_OPTION, SECRET_OPTION("password", "PIN of the Crypto Officer"),
+    OPTIONS_OF(PARTITION_OPTION, SECRET_OPTION("password", "PIN of the Crypto Officer"),
 	SECRET_OPTION("domain", "cloning domain"), SIZE_OPTIONS(0), FORCE_OPTION),
     EXAMPLE("Create a partition",
 	"partition create -partition web -password web-password -domain example -force"),
@@ -81,7 +81,7 @@ const struct command lunash_partition_delete = {
     .summary = "Delete a partition",
     .description = "Deletes a partition and all of its objects, and revokes all clients' access to "
 		   "it. The HSM Administrator must be logged in.",
-    OPTIONS(PARTITION_OPTION, FORCE_OPTION),
+    OPTIONS_OF(PARTITION_OPTION, FORCE_OPTION),
     EXAMPLE("Delete a partition", "partition delete -partition partition1 -force"),
     ACTION(delete_partition, LUNASH_SO | LUNASH_PARTITION | LUNASH_PRINTS_SUCCESS),
 };
@@ -107,7 +107,8 @@ const struct command lunash_partition_clear = {
     .summary = "Erase all objects of a partition",
     .description = "Erases all objects in a partition. The partition keeps its passwords, "
 		   "policies, and client assignments.",
-    OPTIONS(PARTITION_OPTION, SECRET_OPTION("password", "PIN of the Crypto Officer"), FORCE_OPTION),
+    OPTIONS_OF(
+	PARTITION_OPTION, SECRET_OPTION("password", "PIN of the Crypto Officer"), FORCE_OPTION),
     EXAMPLE("Empty a partition", "partition clear -partition partition1 -password password -force"),
     ACTION(clear, LUNASH_PARTITION | LUNASH_PRINTS_SUCCESS),
 };
@@ -124,7 +125,7 @@ const struct command lunash_partition_resize = {
     .description = "Changes how much of the HSM's 2 MB of storage is allocated to a partition. The "
 		   "new size must be large enough for the partition's existing objects. The HSM "
 		   "Administrator must be logged in.",
-    OPTIONS(PARTITION_OPTION, SIZE_OPTIONS(1), FORCE_OPTION),
+    OPTIONS_OF(PARTITION_OPTION, SIZE_OPTIONS(1), FORCE_OPTION),
     EXAMPLE("Give a partition all free storage",
 	"partition resize -partition partition1 -allfreestorage"),
     ACTION(resize, LUNASH_SO | LUNASH_PARTITION | LUNASH_PRINTS_SUCCESS),

@@ -37,7 +37,7 @@ const struct command lunash_hsm_login = {
 	"session. Three consecutive wrong passwords erase (zeroize) the HSM, so lunash asks for "
 	"confirmation before the last attempt. On the lunash command line, you can put another "
 	"command after 'hsm login' to run it while logged in.",
-    OPTIONS(SECRET_OPTION("password", "password of the HSM Administrator")),
+    OPTIONS_OF(SECRET_OPTION("password", "password of the HSM Administrator")),
     EXAMPLE("Log in", "hsm login -password so-password"),
     .flags = COMMAND_LEADS,
     ACTION(login, LUNASH_PRINTS_SUCCESS),
@@ -72,7 +72,7 @@ const struct command lunash_hsm_change_pw = {
     .summary = "Change the HSM Administrator's password",
     .description = "Changes the password of the HSM Administrator. A wrong current password counts "
 		   "as a failed login.",
-    OPTIONS(OLD_OPTION, NEW_OPTION),
+    OPTIONS_OF(OLD_OPTION, NEW_OPTION),
     EXAMPLE("Change the password", "hsm changePw -oldpw so-password -newpw another-one"),
     ACTION(change_so, LUNASH_PRINTS_SUCCESS),
 };
@@ -100,7 +100,7 @@ const struct command lunash_partition_change_pw = {
     .summary = "Change the password of a partition",
     .description = "Changes the password (PIN) that clients use to log in to a partition. A wrong "
 		   "current password counts as a failed login.",
-    OPTIONS(PARTITION_OPTION, CU_OPTION, OLD_OPTION, NEW_OPTION),
+    OPTIONS_OF(PARTITION_OPTION, CU_OPTION, OLD_OPTION, NEW_OPTION),
     EXAMPLE("Change the PIN",
 	"partition changePw -partition partition1 -oldpw password -newpw another-one"),
     ACTION(change_pin, LUNASH_PARTITION | LUNASH_PRINTS_SUCCESS),
@@ -129,7 +129,7 @@ const struct command lunash_partition_reset_pw = {
     .description = "Sets a new partition password (PIN) without requiring the old one, and unlocks "
 		   "the role if it is locked out. HSM policy 15 (SO can reset partition PIN) must "
 		   "be on. The HSM Administrator must be logged in.",
-    OPTIONS(PARTITION_OPTION, CU_OPTION, SECRET_OPTION("password", "new password")),
+    OPTIONS_OF(PARTITION_OPTION, CU_OPTION, SECRET_OPTION("password", "new password")),
     EXAMPLE("Unlock a partition", "partition resetPw -partition partition1 -password another-one"),
     ACTION(reset_pin, LUNASH_SO | LUNASH_PARTITION | LUNASH_PRINTS_SUCCESS),
 };
@@ -147,7 +147,7 @@ const struct command lunash_partition_create_user = {
     .summary = "Create the Crypto User of a partition",
     .description = "Creates the Crypto User role, which can use keys but can't create, modify, or "
 		   "delete them. The HSM Administrator must be logged in.",
-    OPTIONS(PARTITION_OPTION, SECRET_OPTION("password", "password of the Crypto User")),
+    OPTIONS_OF(PARTITION_OPTION, SECRET_OPTION("password", "password of the Crypto User")),
     EXAMPLE("Create the Crypto User",
 	"partition createUser -partition partition1 -password user-password"),
     ACTION(create_user, LUNASH_SO | LUNASH_PARTITION | LUNASH_PRINTS_SUCCESS),
@@ -170,7 +170,7 @@ const struct command lunash_audit_init = {
     .summary = "Initialize the Audit role",
     .description = "Creates the Audit role, or replaces its password. The auditor is independent "
 		   "of the HSM Administrator, and isn't erased by a factory reset.",
-    OPTIONS(SECRET_OPTION("password", "password of the auditor"), FORCE_OPTION),
+    OPTIONS_OF(SECRET_OPTION("password", "password of the auditor"), FORCE_OPTION),
     EXAMPLE("Create the auditor", "audit init -password audit-password -force"),
     ACTION(init_auditor, LUNASH_PRINTS_SUCCESS),
 };
@@ -191,7 +191,7 @@ const struct command lunash_audit_change_pw = {
     .path = "audit changePwd",
     .summary = "Change the auditor's password",
     .description = "Changes the password of the auditor.",
-    OPTIONS(OLD_OPTION, NEW_OPTION),
+    OPTIONS_OF(OLD_OPTION, NEW_OPTION),
     EXAMPLE("Change the password", "audit changePwd -oldpw audit-password -newpw another-one"),
     ACTION(change_auditor, LUNASH_PRINTS_SUCCESS),
 };

@@ -93,7 +93,7 @@ const struct command lunash_hsm_change_policy = {
     .description =
 	"Sets an HSM policy. If you change a policy that is marked as destructive, all partitions "
 	"are erased and you are logged out. The HSM Administrator must be logged in.",
-    OPTIONS(POLICY_OPTIONS),
+    OPTIONS_OF(POLICY_OPTIONS),
     EXAMPLE("Turn on FIPS mode", "hsm changePolicy -policy 12 -value 0 -force"),
     ACTION(change_hsm, LUNASH_SO),
 };
@@ -112,7 +112,7 @@ const struct command lunash_partition_show_policies = {
     .summary = "Show the policies of a partition",
     .description = "Lists a partition's policies and their codes. Only the policies that localhsm "
 		   "enforces are shown.",
-    OPTIONS(PARTITION_OPTION),
+    OPTIONS_OF(PARTITION_OPTION),
     EXAMPLE("List the policies", "partition showPolicies -partition partition1"),
     ACTION(show_partition, LUNASH_PARTITION),
 };
@@ -136,7 +136,7 @@ const struct command lunash_partition_change_policy = {
     .summary = "Change a policy of a partition",
     .description = "Sets a partition policy. The policy that allows private key wrapping can't be "
 		   "turned on. The HSM Administrator must be logged in.",
-    OPTIONS(PARTITION_OPTION, POLICY_OPTIONS),
+    OPTIONS_OF(PARTITION_OPTION, POLICY_OPTIONS),
     EXAMPLE("Disallow secret key wrapping",
 	"partition changePolicy -partition partition1 -policy 5 -value 0"),
     ACTION(change_partition, LUNASH_SO | LUNASH_PARTITION),

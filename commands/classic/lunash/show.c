@@ -171,7 +171,7 @@ const struct command lunash_partition_show = {
     .summary = "Show the state of partitions",
     .description = "Shows a partition's lockout status, remaining login attempts, and storage "
 		   "usage. If you omit -partition, all partitions are shown.",
-    OPTIONS({.name = "partition",
+    OPTIONS_OF({.name = "partition",
 	.type = OPTION_STRING,
 	.metavar = "name",
 	.help = "name of the partition"}),

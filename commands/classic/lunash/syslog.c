@@ -47,7 +47,7 @@ const struct command lunash_syslog_tail = {
     .summary = "Show the end of the syslog",
     .description = "Shows the most recent logins, configuration changes, and tamper events. The "
 		   "log keeps the last " DIGITS_OF(LUNA_SYSLOG_MAX) " lines.",
-    OPTIONS({.name = "logname", CHOICES(logs), .metavar = "name", .help = "log to show"},
+    OPTIONS_OF({.name = "logname", CHOICES(logs), .metavar = "name", .help = "log to show"},
 	{.name = "entries",
 	    .type = OPTION_U64,
 	    .metavar = "number",
@@ -82,7 +82,7 @@ const struct command lunash_syslog_cleanup = {
     .summary = "Delete the syslog",
     .description = "Deletes the syslog. A factory reset doesn't delete the syslog, so use this "
 		   "command to remove it.",
-    OPTIONS(FORCE_OPTION),
+    OPTIONS_OF(FORCE_OPTION),
     EXAMPLE("Delete the log", "syslog cleanup -force"),
     ACTION(cleanup, 0),
 };

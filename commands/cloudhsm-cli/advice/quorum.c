@@ -8,7 +8,6 @@
 #include "cli/command.h"
 #include "commands/cloudhsm-cli/app.h"
 #include "localhsm/client.h"
-#include "localhsm/key.h"
 #include "localhsm/quorum.h"
 #include "localhsm/user.h"
 

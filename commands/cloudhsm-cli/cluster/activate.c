@@ -23,10 +23,6 @@ static const struct option_spec options[] = {
 	},
 };
 
-static const struct example examples[] = {
-    {"Activate a new cluster", "cluster activate --password Passw0rd!"},
-};
-
 static const struct reply_node answer = {.name = "", .type = REPLY_STRING};
 
 static int run(struct command_context *context, const struct args *args, struct reply *reply,
@@ -55,10 +51,8 @@ const struct command command_cluster_activate = {
 		   "This command doesn't require a login, and ignores CLOUDHSM_ROLE and "
 		   "CLOUDHSM_PIN. The password must have " PASSWORD_TEXT ", and can't contain a "
 		   "colon.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS(options),
+    EXAMPLES({{"Activate a new cluster", "cluster activate --password Passw0rd!"}}),
     .reply = &answer,
     .needs = NEEDS_CLUSTER,
     .run = run,

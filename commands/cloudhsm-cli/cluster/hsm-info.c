@@ -10,13 +10,7 @@
 
 #include <stdlib.h>
 
-static const struct option_spec options[] = {CLUSTER_ID_OPTION};
-
-static const struct example examples[] = {
-    {"Show the model and versions of each HSM", "cluster hsm-info"},
-};
-
-static const struct reply_node hsm_fields[] = {
+static const struct reply_node hsm_node = OBJECT_OF({
     {.name = "vendor", .type = REPLY_STRING},
     {.name = "model", .type = REPLY_STRING},
     {.name = "serial-number", .type = REPLY_STRING},
@@ -27,15 +21,11 @@ static const struct reply_node hsm_fields[] = {
     {.name = "firmware-build-number", .type = REPLY_STRING},
     {.name = "firmware-id", .type = REPLY_STRING},
     {.name = "fips-state", .type = REPLY_STRING},
-};
+});
 
-static const struct reply_node hsm_node = OBJECT_NODE("", hsm_fields);
-
-static const struct reply_node answer_fields[] = {
+static const struct reply_node answer = OBJECT_OF({
     LIST_NODE("hsms", &hsm_node),
-};
-
-static const struct reply_node answer = OBJECT_NODE("", answer_fields);
+});
 
 static void reply_hsm(struct reply *reply, const struct hsm_info *hsm)
 {
@@ -82,10 +72,8 @@ const struct command command_cluster_hsm_info = {
 	"All values are strings. As on AWS, the output doesn't include HSM IDs or IP addresses. To "
 	"see those, run 'localhsm status'. AWS doesn't publish the model and version strings for "
 	"hsm2m.medium. localhsm guesses these values, so your scripts shouldn't depend on them.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS_OF(CLUSTER_ID_OPTION),
+    EXAMPLES({{"Show the model and versions of each HSM", "cluster hsm-info"}}),
     .reply = &answer,
     .needs = NEEDS_CLUSTER | MAY_LOGIN,
     .run = run,

@@ -6,6 +6,7 @@
 #include "cli/reply.h"
 #include "commands/cloudhsm-cli/app.h"
 #include "commands/cloudhsm-cli/cluster/mtls-reply.h"
+#include "commands/cloudhsm-cli/key/reply.h"
 #include "commands/cloudhsm-cli/options.h"
 #include "commands/common/roles.h"
 #include "localhsm/mtls.h"
@@ -28,17 +29,6 @@ static const struct option_spec options[] = {
 	},
     [OPT_APPROVAL] = APPROVAL_OPTION,
 };
-
-static const struct example examples[] = {
-    {"Remove the first trust anchor",
-	"cluster mtls deregister-trust-anchor --certificate-reference 0x01"},
-};
-
-static const struct reply_node answer_fields[] = {
-    {.name = "message", .type = REPLY_STRING},
-};
-
-static const struct reply_node answer = OBJECT_NODE("", answer_fields);
 
 static int read_reference(const struct args *args, unsigned *reference, struct error *err)
 {
@@ -98,11 +88,12 @@ const struct command command_cluster_mtls_deregister_trust_anchor = {
 	"removing the last trust anchor locks out all clients. To recover, create a new cluster "
 	"from an earlier backup that still contains the trust anchor.\n\n"
 	APPROVAL_TEXT("cluster") "\n\n" MTLS_TEXT,
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
-    .reply = &answer,
+    OPTIONS(options),
+    EXAMPLES({
+	{"Remove the first trust anchor",
+	    "cluster mtls deregister-trust-anchor --certificate-reference 0x01"},
+    }),
+    .reply = &message_reply,
     .needs = NEEDS_CLUSTER | NEEDS_LOGIN,
     .roles = BY_ADMIN,
     .check = check,

@@ -8,17 +8,9 @@
 #include "commands/common/roles.h"
 #include "localhsm/mtls.h"
 
-static const struct option_spec options[] = {CLUSTER_ID_OPTION};
-
-static const struct example examples[] = {
-    {"Check whether clients need a certificate", "cluster mtls get-enforcement"},
-};
-
-static const struct reply_node answer_fields[] = {
+static const struct reply_node answer = OBJECT_OF({
     {.name = "mtls-enforcement-level", .type = REPLY_STRING},
-};
-
-static const struct reply_node answer = OBJECT_NODE("", answer_fields);
+});
 
 static int run(struct command_context *context, const struct args *args UNUSED, struct reply *reply,
     struct error *err)
@@ -43,10 +35,8 @@ const struct command command_cluster_mtls_get_enforcement = {
 		   "anchor. The level \"none\" means that clients can also connect without a "
 		   "certificate. The level \"inconsistent\" means that the HSMs have different "
 		   "settings.\n\n" MTLS_TEXT,
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS_OF(CLUSTER_ID_OPTION),
+    EXAMPLES({{"Check whether clients need a certificate", "cluster mtls get-enforcement"}}),
     .reply = &answer,
     .needs = NEEDS_CLUSTER | NEEDS_LOGIN,
     .roles = BY_ADMIN | BY_CRYPTO_USER,

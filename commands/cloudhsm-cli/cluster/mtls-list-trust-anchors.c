@@ -8,19 +8,11 @@
 #include "commands/common/roles.h"
 #include "localhsm/mtls.h"
 
-static const struct option_spec options[] = {CLUSTER_ID_OPTION};
-
-static const struct example examples[] = {
-    {"List the trust anchors", "cluster mtls list-trust-anchors"},
-};
-
 static const struct reply_node anchor_node = OBJECT_NODE("", anchor_fields);
 
-static const struct reply_node answer_fields[] = {
+static const struct reply_node answer = OBJECT_OF({
     LIST_NODE("trust_anchors", &anchor_node),
-};
-
-static const struct reply_node answer = OBJECT_NODE("", answer_fields);
+});
 
 static int run(struct command_context *context, const struct args *args UNUSED, struct reply *reply,
     struct error *err)
@@ -52,10 +44,8 @@ const struct command command_cluster_mtls_list_trust_anchors = {
 	"The cluster-coverage field is \"full\" if every HSM has the trust anchor, and "
 	"\"inconsistent\" otherwise. To fix inconsistent coverage, register the trust anchor "
 	"again.\n\n" MTLS_TEXT,
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS_OF(CLUSTER_ID_OPTION),
+    EXAMPLES({{"List the trust anchors", "cluster mtls list-trust-anchors"}}),
     .reply = &answer,
     .needs = NEEDS_CLUSTER | MAY_LOGIN,
     .run = run,

@@ -29,16 +29,9 @@ static const struct option_spec options[] = {
     [OPT_APPROVAL] = APPROVAL_OPTION,
 };
 
-static const struct example examples[] = {
-    {"Trust client certificates that a root CA has issued",
-	"cluster mtls register-trust-anchor --path root.crt"},
-};
-
-static const struct reply_node answer_fields[] = {
+static const struct reply_node answer = OBJECT_OF({
     OBJECT_NODE("trust_anchor", anchor_fields),
-};
-
-static const struct reply_node answer = OBJECT_NODE("", answer_fields);
+});
 
 static int run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
@@ -87,10 +80,11 @@ const struct command command_cluster_mtls_register_trust_anchor = {
 	"trust anchor is already installed, but it still updates that HSM. To confirm the result, "
 	"run 'cluster mtls list-trust-anchors'.\n\n" APPROVAL_TEXT(
 	    "cluster") "\n\n" MTLS_TEXT,
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS(options),
+    EXAMPLES({
+	{"Trust client certificates that a root CA has issued",
+	    "cluster mtls register-trust-anchor --path root.crt"},
+    }),
     .reply = &answer,
     .needs = NEEDS_CLUSTER | NEEDS_LOGIN,
     .roles = BY_ADMIN,

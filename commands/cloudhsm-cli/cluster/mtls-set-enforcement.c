@@ -5,6 +5,7 @@
 #include "cli/reply.h"
 #include "commands/cloudhsm-cli/app.h"
 #include "commands/cloudhsm-cli/cluster/mtls-reply.h"
+#include "commands/cloudhsm-cli/key/reply.h"
 #include "commands/cloudhsm-cli/options.h"
 #include "commands/common/roles.h"
 #include "localhsm/mtls.h"
@@ -29,16 +30,6 @@ static const struct option_spec options[] = {
 	},
     [OPT_APPROVAL] = APPROVAL_OPTION,
 };
-
-static const struct example examples[] = {
-    {"Accept only clients with a certificate", "cluster mtls set-enforcement --level cluster"},
-};
-
-static const struct reply_node answer_fields[] = {
-    {.name = "message", .type = REPLY_STRING},
-};
-
-static const struct reply_node answer = OBJECT_NODE("", answer_fields);
 
 static int run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
@@ -72,11 +63,11 @@ const struct command command_cluster_mtls_set_enforcement = {
 	"use a client certificate. To set that up, register a trust anchor, run configure-cli with "
 	"--client-cert-hsm-tls-file and --client-key-hsm-tls-file, and restart cloudhsm-cli.\n\n"
 	APPROVAL_TEXT("cluster") "\n\n" MTLS_TEXT,
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
-    .reply = &answer,
+    OPTIONS(options),
+    EXAMPLES({
+	{"Accept only clients with a certificate", "cluster mtls set-enforcement --level cluster"},
+    }),
+    .reply = &message_reply,
     /* No login is asked for here: the HSM has a text of its own for those who may not. */
     .needs = NEEDS_CLUSTER | MAY_LOGIN,
     .roles = BY_ADMIN,

@@ -40,12 +40,10 @@ enum crypto_sign_option {
 	"The output contains the signature as one line of base64. To decode it, use 'openssl enc " \
 	"-d -base64 -A'. Without -A, openssl enc silently truncates a long line."
 
-static const struct reply_node fields[] = {
+static const struct reply_node crypto_sign_reply = OBJECT_OF({
     {.name = "key-reference", .type = REPLY_STRING},
     {.name = "signature", .type = REPLY_STRING},
-};
-
-static const struct reply_node crypto_sign_reply = OBJECT_NODE("", fields);
+});
 
 static int check(const struct args *args, struct error *err)
 {
@@ -119,21 +117,11 @@ static const struct option_spec rsa_pkcs_pss_options[] = {
     SIGN_RSA_PKCS_PSS_OPTIONS(OPT_OWN),
 };
 
-#define SIGN_COMMAND(mechanism, option_table, example_table)                                       \
-	.options = (option_table), .n_options = ARRAY_LENGTH(option_table),                        \
-	.examples = (example_table), .n_examples = ARRAY_LENGTH(example_table),                    \
+#define SIGN_COMMAND(mechanism, option_table)                                                      \
+	OPTIONS(option_table),                                                                     \
 	.needs = NEEDS_CLUSTER | NEEDS_LOGIN, .roles = BY_CRYPTO_USER,                             \
 	.data = &(const enum sign_mechanism){mechanism},                                           \
 	.reply = &crypto_sign_reply, .check = check, .run = run
-
-static const struct example ecdsa_examples[] = {
-    {"Sign a file",
-	"crypto sign ecdsa --key-filter attr.label=sign-priv --hash-function sha256 --data-path "
-	"message.txt"},
-    {"Sign a hash that was created with 'openssl dgst -binary'",
-	"crypto sign ecdsa --key-filter attr.label=sign-priv --hash-function sha256 --data-type "
-	"digest --data-path message.sha256"},
-};
 
 const struct command command_crypto_sign_ecdsa = {
     .path = "crypto sign ecdsa",
@@ -158,13 +146,16 @@ const struct command command_crypto_sign_ecdsa = {
 	"sha384 for P-384, and sha512 for P-521. To remove this restriction on your client, run "
 	"'configure-cli --enable-ecdsa-with-weak-hash-function'. The restriction doesn't apply in "
 	"NON_FIPS mode. See localhsm-policy(7).\n\n" CRYPTO_SIGN_TEXT,
-    SIGN_COMMAND(SIGN_ECDSA, ecdsa_options, ecdsa_examples),
-};
-
-static const struct example ed25519_examples[] = {
-    {"Sign a file", "crypto sign ed25519 --key-filter attr.label=ed-priv --data-path message.txt"},
-    {"Sign a short base64-encoded message",
-	"crypto sign ed25519 --key-filter attr.label=ed-priv --data aGVsbG8="},
+    EXAMPLES({
+	{"Sign a file", "crypto sign ecdsa --key-filter attr.label=sign-priv --hash-function "
+			"sha256 --data-path "
+			"message.txt"},
+	{"Sign a hash that was created with 'openssl dgst -binary'",
+	    "crypto sign ecdsa --key-filter attr.label=sign-priv --hash-function sha256 "
+	    "--data-type "
+	    "digest --data-path message.sha256"},
+    }),
+    SIGN_COMMAND(SIGN_ECDSA, ecdsa_options),
 };
 
 const struct command command_crypto_sign_ed25519 = {
@@ -177,16 +168,13 @@ const struct command command_crypto_sign_ed25519 = {
 	"signature with 'openssl pkeyutl -verify -rawin'.\n\n"
 	"Only hsm2m.medium in NON_FIPS mode supports Ed25519. See "
 	"localhsm-policy(7).\n\n" CRYPTO_SIGN_TEXT,
-    SIGN_COMMAND(SIGN_ED25519, ed25519_options, ed25519_examples),
-};
-
-static const struct example ed25519ph_examples[] = {
-    {"Sign a file",
-	"crypto sign ed25519ph --key-filter attr.label=ed-priv --data-type raw --hash-function "
-	"sha512 --data-path message.txt"},
-    {"Sign a hash that was created with 'openssl dgst -binary'",
-	"crypto sign ed25519ph --key-filter attr.label=ed-priv --data-type digest "
-	"--hash-function sha512 --data-path message.sha512"},
+    EXAMPLES({
+	{"Sign a file",
+	    "crypto sign ed25519 --key-filter attr.label=ed-priv --data-path message.txt"},
+	{"Sign a short base64-encoded message",
+	    "crypto sign ed25519 --key-filter attr.label=ed-priv --data aGVsbG8="},
+    }),
+    SIGN_COMMAND(SIGN_ED25519, ed25519_options),
 };
 
 const struct command command_crypto_sign_ed25519ph = {
@@ -202,16 +190,15 @@ const struct command command_crypto_sign_ed25519ph = {
 	"requires OpenSSL 3.2 or later, or OpenSSL 3.4 or later to sign a digest. With an older "
 	"version, the command fails with an error that names the required version. With OpenSSL "
 	"3.2 and 3.3, the whole message is loaded into memory.\n\n" CRYPTO_SIGN_TEXT,
-    SIGN_COMMAND(SIGN_ED25519PH, ed25519ph_options, ed25519ph_examples),
-};
-
-static const struct example ml_dsa_examples[] = {
-    {"Sign a file",
-	"crypto sign ml-dsa --key-filter attr.label=ml-dsa-priv --data-type raw --hash-function "
-	"shake256 --data-path message.txt"},
-    {"Sign a precomputed mu value",
-	"crypto sign ml-dsa --key-filter attr.label=ml-dsa-priv --data-type external-mu "
-	"--hash-function shake256 --data-path message.mu"},
+    EXAMPLES({
+	{"Sign a file",
+	    "crypto sign ed25519ph --key-filter attr.label=ed-priv --data-type raw --hash-function "
+	    "sha512 --data-path message.txt"},
+	{"Sign a hash that was created with 'openssl dgst -binary'",
+	    "crypto sign ed25519ph --key-filter attr.label=ed-priv --data-type digest "
+	    "--hash-function sha512 --data-path message.sha512"},
+    }),
+    SIGN_COMMAND(SIGN_ED25519PH, ed25519ph_options),
 };
 
 const struct command command_crypto_sign_ml_dsa = {
@@ -233,16 +220,15 @@ const struct command command_crypto_sign_ml_dsa = {
 		   "since 2026-09-01. See localhsm-policy(7). localhsm requires OpenSSL 3.5 or "
 		   "later for ML-DSA, and reports an error with older "
 		   "versions.\n\n" CRYPTO_SIGN_TEXT,
-    SIGN_COMMAND(SIGN_ML_DSA, ml_dsa_options, ml_dsa_examples),
-};
-
-static const struct example rsa_pkcs_examples[] = {
-    {"Sign a short base64-encoded message",
-	"crypto sign rsa-pkcs --key-filter attr.label=rsa-priv --hash-function sha256 --data "
-	"aGVsbG8="},
-    {"Sign the DigestInfo of a file's hash",
-	"crypto sign rsa-pkcs --key-filter attr.label=rsa-priv --hash-function sha256 "
-	"--data-type digest --data-path message.info"},
+    EXAMPLES({
+	{"Sign a file", "crypto sign ml-dsa --key-filter attr.label=ml-dsa-priv --data-type raw "
+			"--hash-function "
+			"shake256 --data-path message.txt"},
+	{"Sign a precomputed mu value",
+	    "crypto sign ml-dsa --key-filter attr.label=ml-dsa-priv --data-type external-mu "
+	    "--hash-function shake256 --data-path message.mu"},
+    }),
+    SIGN_COMMAND(SIGN_ML_DSA, ml_dsa_options),
 };
 
 const struct command command_crypto_sign_rsa_pkcs = {
@@ -260,16 +246,15 @@ const struct command command_crypto_sign_rsa_pkcs = {
 	"  sha256  3031300d060960864801650304020105000420\n"
 	"  sha384  3041300d060960864801650304020205000430\n"
 	"  sha512  3051300d060960864801650304020305000440\n\n" CRYPTO_SIGN_TEXT,
-    SIGN_COMMAND(SIGN_RSA_PKCS, rsa_pkcs_options, rsa_pkcs_examples),
-};
-
-static const struct example rsa_pkcs_pss_examples[] = {
-    {"Sign a file with a salt as long as the hash",
-	"crypto sign rsa-pkcs-pss --key-filter attr.label=rsa-priv --hash-function sha256 --mgf "
-	"mgf1-sha256 --salt-length 32 --data-path message.txt"},
-    {"Sign the hash of a file",
-	"crypto sign rsa-pkcs-pss --key-filter attr.label=rsa-priv --hash-function sha256 --mgf "
-	"mgf1-sha256 --salt-length 32 --data-type digest --data-path message.sha256"},
+    EXAMPLES({
+	{"Sign a short base64-encoded message",
+	    "crypto sign rsa-pkcs --key-filter attr.label=rsa-priv --hash-function sha256 --data "
+	    "aGVsbG8="},
+	{"Sign the DigestInfo of a file's hash",
+	    "crypto sign rsa-pkcs --key-filter attr.label=rsa-priv --hash-function sha256 "
+	    "--data-type digest --data-path message.info"},
+    }),
+    SIGN_COMMAND(SIGN_RSA_PKCS, rsa_pkcs_options),
 };
 
 const struct command command_crypto_sign_rsa_pkcs_pss = {
@@ -286,5 +271,15 @@ const struct command command_crypto_sign_rsa_pkcs_pss = {
 	"By default (--data-type raw), the data is a message of any length, which the command "
 	"hashes. With --data-type digest, the data is the hash itself, without a DigestInfo "
 	"prefix. The hash must have the correct length for the hash function.\n\n" CRYPTO_SIGN_TEXT,
-    SIGN_COMMAND(SIGN_RSA_PKCS_PSS, rsa_pkcs_pss_options, rsa_pkcs_pss_examples),
+    EXAMPLES({
+	{"Sign a file with a salt as long as the hash",
+	    "crypto sign rsa-pkcs-pss --key-filter attr.label=rsa-priv --hash-function sha256 "
+	    "--mgf "
+	    "mgf1-sha256 --salt-length 32 --data-path message.txt"},
+	{"Sign the hash of a file",
+	    "crypto sign rsa-pkcs-pss --key-filter attr.label=rsa-priv --hash-function sha256 "
+	    "--mgf "
+	    "mgf1-sha256 --salt-length 32 --data-type digest --data-path message.sha256"},
+    }),
+    SIGN_COMMAND(SIGN_RSA_PKCS_PSS, rsa_pkcs_pss_options),
 };

@@ -117,21 +117,11 @@ static const struct option_spec rsa_pkcs_pss_options[] = {
     SIGN_RSA_PKCS_PSS_OPTIONS(OPT_OWN),
 };
 
-#define VERIFY_COMMAND(mechanism, option_table, example_table)                                     \
-	.options = (option_table), .n_options = ARRAY_LENGTH(option_table),                        \
-	.examples = (example_table), .n_examples = ARRAY_LENGTH(example_table),                    \
+#define VERIFY_COMMAND(mechanism, option_table)                                                    \
+	OPTIONS(option_table),                                                                     \
 	.needs = NEEDS_CLUSTER | NEEDS_LOGIN, .roles = BY_CRYPTO_USER,                             \
 	.data = &(const enum sign_mechanism){mechanism},                                           \
 	.reply = &message_reply, .check = check, .run = run
-
-static const struct example ecdsa_examples[] = {
-    {"Verify the signature of a file",
-	"crypto verify ecdsa --key-filter attr.label=sign-pub --hash-function sha256 "
-	"--data-path message.txt --signature-path message.ecdsa"},
-    {"Verify a signature against a precomputed hash",
-	"crypto verify ecdsa --key-filter attr.label=sign-pub --hash-function sha256 "
-	"--data-type digest --data-path message.sha256 --signature-path message.ecdsa"},
-};
 
 const struct command command_crypto_verify_ecdsa = {
     .path = "crypto verify ecdsa",
@@ -149,16 +139,15 @@ const struct command command_crypto_verify_ecdsa = {
 	"byte, and left-pad each number with zeros to half the total length. If you pass a DER "
 	"signature on a terminal, the error's hint shows the converted "
 	"signature.\n\n" CRYPTO_VERIFY_TEXT,
-    VERIFY_COMMAND(SIGN_ECDSA, ecdsa_options, ecdsa_examples),
-};
-
-static const struct example ed25519_examples[] = {
-    {"Verify the signature of a file",
-	"crypto verify ed25519 --key-filter attr.label=ed-pub --data-path message.txt "
-	"--signature-path message.ed25519"},
-    {"Verify a signature, selecting the key by its curve and class",
-	"crypto verify ed25519 --key-filter attr.curve=ed25519 attr.class=public-key "
-	"--data-path message.txt --signature-path message.ed25519"},
+    EXAMPLES({
+	{"Verify the signature of a file",
+	    "crypto verify ecdsa --key-filter attr.label=sign-pub --hash-function sha256 "
+	    "--data-path message.txt --signature-path message.ecdsa"},
+	{"Verify a signature against a precomputed hash",
+	    "crypto verify ecdsa --key-filter attr.label=sign-pub --hash-function sha256 "
+	    "--data-type digest --data-path message.sha256 --signature-path message.ecdsa"},
+    }),
+    VERIFY_COMMAND(SIGN_ECDSA, ecdsa_options),
 };
 
 const struct command command_crypto_verify_ed25519 = {
@@ -170,16 +159,15 @@ const struct command command_crypto_verify_ed25519 = {
 	"This command can't verify an Ed25519ph signature, even one from the same key.\n\n"
 	"Only hsm2m.medium in NON_FIPS mode supports Ed25519. See "
 	"localhsm-policy(7).\n\n" CRYPTO_VERIFY_TEXT,
-    VERIFY_COMMAND(SIGN_ED25519, ed25519_options, ed25519_examples),
-};
-
-static const struct example ed25519ph_examples[] = {
-    {"Verify the signature of a file",
-	"crypto verify ed25519ph --key-filter attr.label=ed-pub --data-type raw --hash-function "
-	"sha512 --data-path message.txt --signature-path message.ed25519ph"},
-    {"Verify a signature against a precomputed hash",
-	"crypto verify ed25519ph --key-filter attr.label=ed-pub --data-type digest "
-	"--hash-function sha512 --data-path message.sha512 --signature-path message.ed25519ph"},
+    EXAMPLES({
+	{"Verify the signature of a file",
+	    "crypto verify ed25519 --key-filter attr.label=ed-pub --data-path message.txt "
+	    "--signature-path message.ed25519"},
+	{"Verify a signature, selecting the key by its curve and class",
+	    "crypto verify ed25519 --key-filter attr.curve=ed25519 attr.class=public-key "
+	    "--data-path message.txt --signature-path message.ed25519"},
+    }),
+    VERIFY_COMMAND(SIGN_ED25519, ed25519_options),
 };
 
 const struct command command_crypto_verify_ed25519ph = {
@@ -194,16 +182,16 @@ const struct command command_crypto_verify_ed25519ph = {
 	"requires OpenSSL 3.2 or later, or OpenSSL 3.4 or later to verify a digest. With an older "
 	"version, the command fails with an error that names the required "
 	"version.\n\n" CRYPTO_VERIFY_TEXT,
-    VERIFY_COMMAND(SIGN_ED25519PH, ed25519ph_options, ed25519ph_examples),
-};
-
-static const struct example ml_dsa_examples[] = {
-    {"Verify the signature of a file",
-	"crypto verify ml-dsa --key-filter attr.label=ml-dsa-pub --data-type raw "
-	"--hash-function shake256 --data-path message.txt --signature-path message.ml-dsa"},
-    {"Verify a signature against a precomputed mu value",
-	"crypto verify ml-dsa --key-filter attr.label=ml-dsa-pub --data-type external-mu "
-	"--hash-function shake256 --data-path message.mu --signature-path message.ml-dsa"},
+    EXAMPLES({
+	{"Verify the signature of a file",
+	    "crypto verify ed25519ph --key-filter attr.label=ed-pub --data-type raw "
+	    "--hash-function "
+	    "sha512 --data-path message.txt --signature-path message.ed25519ph"},
+	{"Verify a signature against a precomputed hash",
+	    "crypto verify ed25519ph --key-filter attr.label=ed-pub --data-type digest "
+	    "--hash-function sha512 --data-path message.sha512 --signature-path message.ed25519ph"},
+    }),
+    VERIFY_COMMAND(SIGN_ED25519PH, ed25519ph_options),
 };
 
 const struct command command_crypto_verify_ml_dsa = {
@@ -218,16 +206,15 @@ const struct command command_crypto_verify_ml_dsa = {
 		   "since 2026-09-01. See localhsm-policy(7). localhsm requires OpenSSL 3.5 or "
 		   "later for ML-DSA, and reports an error with older "
 		   "versions.\n\n" CRYPTO_VERIFY_TEXT,
-    VERIFY_COMMAND(SIGN_ML_DSA, ml_dsa_options, ml_dsa_examples),
-};
-
-static const struct example rsa_pkcs_examples[] = {
-    {"Verify the signature of a file",
-	"crypto verify rsa-pkcs --key-filter attr.label=rsa-pub --hash-function sha256 "
-	"--data-path message.txt --signature-path message.rsa"},
-    {"Verify a signature against the DigestInfo of a file's hash",
-	"crypto verify rsa-pkcs --key-filter attr.label=rsa-pub --hash-function sha256 "
-	"--data-type digest --data-path message.info --signature-path message.rsa"},
+    EXAMPLES({
+	{"Verify the signature of a file",
+	    "crypto verify ml-dsa --key-filter attr.label=ml-dsa-pub --data-type raw "
+	    "--hash-function shake256 --data-path message.txt --signature-path message.ml-dsa"},
+	{"Verify a signature against a precomputed mu value",
+	    "crypto verify ml-dsa --key-filter attr.label=ml-dsa-pub --data-type external-mu "
+	    "--hash-function shake256 --data-path message.mu --signature-path message.ml-dsa"},
+    }),
+    VERIFY_COMMAND(SIGN_ML_DSA, ml_dsa_options),
 };
 
 const struct command command_crypto_verify_rsa_pkcs = {
@@ -241,18 +228,15 @@ const struct command command_crypto_verify_rsa_pkcs = {
 		   "hashes. With --data-type digest, the data is a DER DigestInfo structure (RFC "
 		   "8017, section 9.2). For the DigestInfo prefixes, see 'crypto sign rsa-pkcs "
 		   "--help'.\n\n" CRYPTO_VERIFY_TEXT,
-    VERIFY_COMMAND(SIGN_RSA_PKCS, rsa_pkcs_options, rsa_pkcs_examples),
-};
-
-static const struct example rsa_pkcs_pss_examples[] = {
-    {"Verify the signature of a file",
-	"crypto verify rsa-pkcs-pss --key-filter attr.label=rsa-pub --hash-function sha256 "
-	"--mgf mgf1-sha256 --salt-length 32 --data-path message.txt --signature-path "
-	"message.pss"},
-    {"Verify a signature against a precomputed hash",
-	"crypto verify rsa-pkcs-pss --key-filter attr.label=rsa-pub --hash-function sha256 "
-	"--mgf mgf1-sha256 --salt-length 32 --data-type digest --data-path message.sha256 "
-	"--signature-path message.pss"},
+    EXAMPLES({
+	{"Verify the signature of a file",
+	    "crypto verify rsa-pkcs --key-filter attr.label=rsa-pub --hash-function sha256 "
+	    "--data-path message.txt --signature-path message.rsa"},
+	{"Verify a signature against the DigestInfo of a file's hash",
+	    "crypto verify rsa-pkcs --key-filter attr.label=rsa-pub --hash-function sha256 "
+	    "--data-type digest --data-path message.info --signature-path message.rsa"},
+    }),
+    VERIFY_COMMAND(SIGN_RSA_PKCS, rsa_pkcs_options),
 };
 
 const struct command command_crypto_verify_rsa_pkcs_pss = {
@@ -266,5 +250,15 @@ const struct command command_crypto_verify_rsa_pkcs_pss = {
 	"By default (--data-type raw), the data is the message, which the command hashes. With "
 	"--data-type digest, the data is the hash itself, without a DigestInfo "
 	"prefix.\n\n" CRYPTO_VERIFY_TEXT,
-    VERIFY_COMMAND(SIGN_RSA_PKCS_PSS, rsa_pkcs_pss_options, rsa_pkcs_pss_examples),
+    EXAMPLES({
+	{"Verify the signature of a file",
+	    "crypto verify rsa-pkcs-pss --key-filter attr.label=rsa-pub --hash-function sha256 "
+	    "--mgf mgf1-sha256 --salt-length 32 --data-path message.txt --signature-path "
+	    "message.pss"},
+	{"Verify a signature against a precomputed hash",
+	    "crypto verify rsa-pkcs-pss --key-filter attr.label=rsa-pub --hash-function sha256 "
+	    "--mgf mgf1-sha256 --salt-length 32 --data-type digest --data-path message.sha256 "
+	    "--signature-path message.pss"},
+    }),
+    VERIFY_COMMAND(SIGN_RSA_PKCS_PSS, rsa_pkcs_pss_options),
 };

@@ -15,15 +15,6 @@ static const struct option_spec options[] = {
     [OPT_FILTER] = FILTER_OPTION("filter", "the key to delete", OPTION_REQUIRED),
 };
 
-static const struct example examples[] = {
-    {"Delete a key", "key delete --filter attr.label=data"},
-};
-
-static int check(const struct args *args, struct error *err)
-{
-	return option_filter_check(args, OPT_FILTER, err);
-}
-
 static int run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
 {
@@ -47,13 +38,11 @@ const struct command command_key_delete = {
 	"and its 'destroyable' attribute must be true. Existing backups still contain the key.\n\n"
 	"The filter must match exactly one key. The public and private keys of a key pair must be "
 	"deleted separately.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS(options),
+    EXAMPLES({{"Delete a key", "key delete --filter attr.label=data"}}),
     .reply = &message_reply,
     .needs = NEEDS_CLUSTER | NEEDS_LOGIN,
     .roles = BY_CRYPTO_USER,
-    .check = check,
+    .check = check_filter_option,
     .run = run,
 };

@@ -162,18 +162,6 @@ static const struct option_spec ec_options[] = {
 	},
 };
 
-static const struct example ec_examples[] = {
-    {"Generate a P-256 key pair for signing",
-	"key generate-asymmetric-pair ec --public-label token-pub --private-label token-priv "
-	"--curve secp256r1 --public-attributes verify=true --private-attributes sign=true"},
-    {"Generate a nonextractable key pair on the curve that Bitcoin and Ethereum use",
-	"key generate-asymmetric-pair ec --public-label wallet --private-label wallet "
-	"--curve secp256k1 --private-attributes sign=true extractable=false"},
-    {"Generate an Ed25519 key pair in a NON_FIPS cluster",
-	"key generate-asymmetric-pair ec --public-label code-pub --private-label code-priv "
-	"--curve ed25519 --public-attributes verify=true --private-attributes sign=true"},
-};
-
 static struct key_spec read_ec_spec(const struct args *args)
 {
 	struct key_spec spec = {KEY_EC};
@@ -202,10 +190,18 @@ const struct command command_key_generate_asymmetric_pair_ec = {
 	"hsm2m.medium clusters in NON_FIPS mode support this curve. See localhsm-policy(7). "
 	"Ed25519 keys have the key type ec. Their ec-point attribute is a DER OCTET STRING that "
 	"contains the 32-byte public key (RFC 8032).",
-    .options = ec_options,
-    .n_options = ARRAY_LENGTH(ec_options),
-    .examples = ec_examples,
-    .n_examples = ARRAY_LENGTH(ec_examples),
+    OPTIONS(ec_options),
+    EXAMPLES({
+	{"Generate a P-256 key pair for signing",
+	    "key generate-asymmetric-pair ec --public-label token-pub --private-label token-priv "
+	    "--curve secp256r1 --public-attributes verify=true --private-attributes sign=true"},
+	{"Generate a nonextractable key pair on the curve that Bitcoin and Ethereum use",
+	    "key generate-asymmetric-pair ec --public-label wallet --private-label wallet "
+	    "--curve secp256k1 --private-attributes sign=true extractable=false"},
+	{"Generate an Ed25519 key pair in a NON_FIPS cluster",
+	    "key generate-asymmetric-pair ec --public-label code-pub --private-label code-priv "
+	    "--curve ed25519 --public-attributes verify=true --private-attributes sign=true"},
+    }),
     .reply = &key_pair_reply,
     .needs = NEEDS_CLUSTER | NEEDS_LOGIN,
     .roles = BY_CRYPTO_USER,
@@ -228,17 +224,6 @@ static const struct option_spec ml_dsa_options[] = {
 	    .help = "ML-DSA parameter set. Higher numbers have longer keys and signatures",
 	    .flags = OPTION_REQUIRED,
 	},
-};
-
-static const struct example ml_dsa_examples[] = {
-    {"Generate a key pair for signing",
-	"key generate-asymmetric-pair ml-dsa --public-label release-pub --private-label "
-	"release-priv --mldsa-algorithm ML-DSA-65 --public-attributes verify=true "
-	"--private-attributes sign=true"},
-    {"Generate a key pair, and share its private key with another crypto user",
-	"key generate-asymmetric-pair ml-dsa --public-label team-pub --private-label team-priv "
-	"--mldsa-algorithm ML-DSA-87 --public-attributes verify=true --private-attributes "
-	"sign=true --share-crypto-users bob"},
 };
 
 static struct key_spec read_ml_dsa_spec(const struct args *args)
@@ -267,10 +252,17 @@ const struct command command_key_generate_asymmetric_pair_ml_dsa = {
 	"key-length-bytes attribute is the length of the key's FIPS 204 encoding. The check-value "
 	"attribute contains the first bytes of the SHA-1 digest of the public key (DER "
 	"SubjectPublicKeyInfo).",
-    .options = ml_dsa_options,
-    .n_options = ARRAY_LENGTH(ml_dsa_options),
-    .examples = ml_dsa_examples,
-    .n_examples = ARRAY_LENGTH(ml_dsa_examples),
+    OPTIONS(ml_dsa_options),
+    EXAMPLES({
+	{"Generate a key pair for signing",
+	    "key generate-asymmetric-pair ml-dsa --public-label release-pub --private-label "
+	    "release-priv --mldsa-algorithm ML-DSA-65 --public-attributes verify=true "
+	    "--private-attributes sign=true"},
+	{"Generate a key pair, and share its private key with another crypto user",
+	    "key generate-asymmetric-pair ml-dsa --public-label team-pub --private-label team-priv "
+	    "--mldsa-algorithm ML-DSA-87 --public-attributes verify=true --private-attributes "
+	    "sign=true --share-crypto-users bob"},
+    }),
     .reply = &key_pair_reply,
     .needs = NEEDS_CLUSTER | NEEDS_LOGIN,
     .roles = BY_CRYPTO_USER,
@@ -307,17 +299,6 @@ static const struct option_spec rsa_options[] = {
 	},
 };
 
-static const struct example rsa_examples[] = {
-    {"Generate a wrapping key pair to receive keys from another cluster",
-	"key generate-asymmetric-pair rsa --public-label transport --private-label transport "
-	"--modulus-size-bits 2048 --public-exponent 65537 --public-attributes wrap=true "
-	"--private-attributes unwrap=true"},
-    {"Generate a signing key that can never leave the HSMs",
-	"key generate-asymmetric-pair rsa --public-label root-ca-pub --private-label root-ca "
-	"--modulus-size-bits 4096 --public-exponent 65537 --public-attributes verify=true "
-	"--private-attributes sign=true extractable=false"},
-};
-
 static struct key_spec read_rsa_spec(const struct args *args)
 {
 	return *RSA_SPEC(
@@ -339,10 +320,17 @@ const struct command command_key_generate_asymmetric_pair_rsa = {
 	KEY_PAIR_SHARE_TEXT "\n\n"
 	"The output describes both keys. Their check-value attribute contains the first bytes of "
 	"the SHA-1 digest of the public key (DER SubjectPublicKeyInfo).",
-    .options = rsa_options,
-    .n_options = ARRAY_LENGTH(rsa_options),
-    .examples = rsa_examples,
-    .n_examples = ARRAY_LENGTH(rsa_examples),
+    OPTIONS(rsa_options),
+    EXAMPLES({
+	{"Generate a wrapping key pair to receive keys from another cluster",
+	    "key generate-asymmetric-pair rsa --public-label transport --private-label transport "
+	    "--modulus-size-bits 2048 --public-exponent 65537 --public-attributes wrap=true "
+	    "--private-attributes unwrap=true"},
+	{"Generate a signing key that can never leave the HSMs",
+	    "key generate-asymmetric-pair rsa --public-label root-ca-pub --private-label root-ca "
+	    "--modulus-size-bits 4096 --public-exponent 65537 --public-attributes verify=true "
+	    "--private-attributes sign=true extractable=false"},
+    }),
     .reply = &key_pair_reply,
     .needs = NEEDS_CLUSTER | NEEDS_LOGIN,
     .roles = BY_CRYPTO_USER,

@@ -46,21 +46,6 @@ static const struct option_spec options[] = {
     [OPT_FILTER] = FILTER_OPTION("filter", "the key to write to the file", OPTION_REQUIRED),
 };
 
-static const struct example examples[] = {
-    {"Export the public key of a key pair",
-	"key generate-file --encoding pem --path exported.pem --filter attr.label=wrapping"},
-    {"Export the public key by selecting the private key",
-	"key generate-file --encoding pem --path sign.pem --filter attr.label=sign-priv"},
-    {"Write a file that refers to the private key, for the OpenSSL provider",
-	"key generate-file --encoding cloudhsm-reference-pem --path sign-reference.pem --filter "
-	"attr.label=sign-priv"},
-};
-
-static int check(const struct args *args, struct error *err)
-{
-	return option_filter_check(args, OPT_FILTER, err);
-}
-
 static int export_key(const struct app *app, enum encoding encoding,
     const struct key_filter *filter, struct bytes *pem, struct error *err)
 {
@@ -130,13 +115,20 @@ const struct command command_key_generate_file = {
 	"may differ from AWS's.\n\n"
 	"The file is written atomically, and replaces any existing file. Its mode is 0644, "
 	"modified by your umask. The Windows-only encoding ksp-key-reference isn't supported.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS(options),
+    EXAMPLES({
+	{"Export the public key of a key pair",
+	    "key generate-file --encoding pem --path exported.pem --filter attr.label=wrapping"},
+	{"Export the public key by selecting the private key",
+	    "key generate-file --encoding pem --path sign.pem --filter attr.label=sign-priv"},
+	{"Write a file that refers to the private key, for the OpenSSL provider",
+	    "key generate-file --encoding cloudhsm-reference-pem --path sign-reference.pem "
+	    "--filter "
+	    "attr.label=sign-priv"},
+    }),
     .reply = &message_reply,
     .needs = NEEDS_CLUSTER | NEEDS_LOGIN,
     .roles = BY_CRYPTO_USER,
-    .check = check,
+    .check = check_filter_option,
     .run = run,
 };

@@ -85,17 +85,6 @@ static int run(struct command_context *context, const struct args *args, struct 
 static const struct option_spec aes_options[] =
     KEY_SYMMETRIC_OPTIONS("AES key", AES_BYTES_MIN, AES_BYTES_MAX, AES_BYTES_STEP, AES_BYTES_TEXT);
 
-static const struct example aes_examples[] = {
-    {"Generate an AES-256 key",
-	"key generate-symmetric aes --label payments --key-length-bytes 32"},
-    {"Generate a nonextractable AES-128 key for encryption and decryption",
-	"key generate-symmetric aes --label archive --key-length-bytes 16 "
-	"--attributes encrypt=true decrypt=true extractable=false"},
-    {"Generate a key that wraps other keys, and share it with bob",
-	"key generate-symmetric aes --label carrier --key-length-bytes 32 "
-	"--attributes wrap=true unwrap=true --share-crypto-users bob"},
-};
-
 const struct command command_key_generate_symmetric_aes = {
     .path = "key generate-symmetric aes",
     .summary = "Generate an AES key",
@@ -111,10 +100,17 @@ const struct command command_key_generate_symmetric_aes = {
 	"HSMs, unless you disable the key availability check with configure-cli.\n\n"
 	"The output describes the new key. Its check-value attribute is the first 3 bytes of the "
 	"result of encrypting a block of zeros.\n\n" QUORUM_VALUES_TEXT("the key"),
-    .options = aes_options,
-    .n_options = ARRAY_LENGTH(aes_options),
-    .examples = aes_examples,
-    .n_examples = ARRAY_LENGTH(aes_examples),
+    OPTIONS(aes_options),
+    EXAMPLES({
+	{"Generate an AES-256 key",
+	    "key generate-symmetric aes --label payments --key-length-bytes 32"},
+	{"Generate a nonextractable AES-128 key for encryption and decryption",
+	    "key generate-symmetric aes --label archive --key-length-bytes 16 "
+	    "--attributes encrypt=true decrypt=true extractable=false"},
+	{"Generate a key that wraps other keys, and share it with bob",
+	    "key generate-symmetric aes --label carrier --key-length-bytes 32 "
+	    "--attributes wrap=true unwrap=true --share-crypto-users bob"},
+    }),
     .reply = &key_reply,
     .needs = NEEDS_CLUSTER | NEEDS_LOGIN,
     .roles = BY_CRYPTO_USER,
@@ -126,13 +122,6 @@ const struct command command_key_generate_symmetric_aes = {
 static const struct option_spec generic_options[] = KEY_SYMMETRIC_OPTIONS(
     "generic secret", 1, GENERIC_SECRET_BYTES_MAX, 1, GENERIC_SECRET_BYTES_TEXT);
 
-static const struct example generic_examples[] = {
-    {"Generate a 32-byte secret, such as an HMAC-SHA-256 key",
-	"key generate-symmetric generic-secret --label hmac --key-length-bytes 32"},
-    {"Generate a secret for this session only",
-	"key generate-symmetric generic-secret --label scratch --key-length-bytes 64 --session"},
-};
-
 const struct command command_key_generate_symmetric_generic_secret = {
     .path = "key generate-symmetric generic-secret",
     .summary = "Generate a Generic Secret key",
@@ -142,10 +131,13 @@ const struct command command_key_generate_symmetric_generic_secret = {
 	    "Attributes, session keys, and the key availability check work as they do for 'key "
 	    "generate-symmetric aes'. A generic secret has no key check value, so the output has "
 	    "no check-value attribute.\n\n" QUORUM_VALUES_TEXT("the key"),
-    .options = generic_options,
-    .n_options = ARRAY_LENGTH(generic_options),
-    .examples = generic_examples,
-    .n_examples = ARRAY_LENGTH(generic_examples),
+    OPTIONS(generic_options),
+    EXAMPLES({
+	{"Generate a 32-byte secret, such as an HMAC-SHA-256 key",
+	    "key generate-symmetric generic-secret --label hmac --key-length-bytes 32"},
+	{"Generate a secret for this session only", "key generate-symmetric generic-secret --label "
+						    "scratch --key-length-bytes 64 --session"},
+    }),
     .reply = &key_reply,
     .needs = NEEDS_CLUSTER | NEEDS_LOGIN,
     .roles = BY_CRYPTO_USER,

@@ -45,15 +45,6 @@ static const struct option_spec options[] = {
     [OPT_ATTRIBUTES] = ATTRIBUTES_OPTION("attributes", "IMPORT_KEY_ATTRIBUTES", "the imported key"),
 };
 
-static const struct example examples[] = {
-    {"Import a public key for wrapping keys",
-	"key import pem --path wrapping.pem --label kms-wrapping-key --key-type-class rsa-public "
-	"--attributes wrap=true"},
-    {"Import a public key for verifying signatures",
-	"key import pem --path sign-pub.pem --label partner --key-type-class ec-public "
-	"--attributes verify=true"},
-};
-
 static int check(const struct args *args, struct error *err)
 {
 	return option_attributes_check(args, OPT_ATTRIBUTES, err);
@@ -116,10 +107,15 @@ const struct command command_key_import_pem = {
 	"wrap=true to allow key wrapping, or --attributes verify=true to allow signature "
 	"verification. The key's 'local' attribute is false. Imported keys are always token keys, "
 	"so there is no --session option.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS(options),
+    EXAMPLES({
+	{"Import a public key for wrapping keys", "key import pem --path wrapping.pem --label "
+						  "kms-wrapping-key --key-type-class rsa-public "
+						  "--attributes wrap=true"},
+	{"Import a public key for verifying signatures",
+	    "key import pem --path sign-pub.pem --label partner --key-type-class ec-public "
+	    "--attributes verify=true"},
+    }),
     .reply = &key_message_reply,
     .needs = NEEDS_CLUSTER | NEEDS_LOGIN,
     .roles = BY_CRYPTO_USER,

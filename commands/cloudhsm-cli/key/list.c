@@ -51,29 +51,14 @@ static const struct option_spec options[] = {
 	},
 };
 
-static const struct example examples[] = {
-    {"Find a key by its label", "key list --filter attr.label=data"},
-    {"Show all attributes of the RSA private keys",
-	"key list --filter attr.key-type=rsa attr.class=private-key --verbose"},
-    {"List the second page of keys, with two keys on each page",
-	"key list --max-items 2 --starting-token 2"},
-};
-
 static const struct reply_node listed_key = OBJECT_NODE("", listed_key_fields);
 
-static const struct reply_node answer_fields[] = {
+static const struct reply_node answer = OBJECT_OF({
     LIST_NODE("matched_keys", &listed_key),
     {.name = "total_key_count", .type = REPLY_NUMBER},
     {.name = "returned_key_count", .type = REPLY_NUMBER},
     {.name = "next_token", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
-};
-
-static const struct reply_node answer = OBJECT_NODE("", answer_fields);
-
-static int check(const struct args *args, struct error *err)
-{
-	return option_filter_check(args, OPT_FILTER, err);
-}
+});
 
 static void show(void *reply, const struct key_view *key)
 {
@@ -175,13 +160,17 @@ const struct command command_key_list = {
 	"is shown as \"inconsistent\". To fix the attribute, run 'key set-attribute'. If a key is "
 	"shared with a user on only some HSMs, that user's key-coverage field is \"inconsistent\". "
 	"To fix the sharing, run 'key share' or 'key unshare'.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS(options),
+    EXAMPLES({
+	{"Find a key by its label", "key list --filter attr.label=data"},
+	{"Show all attributes of the RSA private keys",
+	    "key list --filter attr.key-type=rsa attr.class=private-key --verbose"},
+	{"List the second page of keys, with two keys on each page",
+	    "key list --max-items 2 --starting-token 2"},
+    }),
     .reply = &answer,
     .needs = NEEDS_CLUSTER | NEEDS_LOGIN,
     .roles = BY_ADMIN | BY_CRYPTO_USER,
-    .check = check,
+    .check = check_filter_option,
     .run = run,
 };

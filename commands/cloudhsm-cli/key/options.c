@@ -91,6 +91,11 @@ int option_filter_check(const struct args *args, unsigned option, struct error *
 	return rc;
 }
 
+int check_filter_option(const struct args *args, struct error *err)
+{
+	return option_filter_check(args, args_option(args, "filter"), err);
+}
+
 int option_parse_attributes(
     const char *const *words, size_t count, struct attribute_list *attributes, struct error *err)
 {

@@ -103,6 +103,8 @@ MUST_CHECK int option_filter(
     const struct args *args, unsigned option, struct key_filter *filter, struct error *err);
 /* The same for a command's check, which has no use for the filter yet. */
 MUST_CHECK int option_filter_check(const struct args *args, unsigned option, struct error *err);
+/* A complete 'check' hook for a command that only needs to validate its --filter option. */
+MUST_CHECK int check_filter_option(const struct args *args, struct error *err);
 
 /* attribute_list_parse, and what strict mode refuses. Call attribute_list_done in any case. */
 MUST_CHECK int option_parse_attributes(

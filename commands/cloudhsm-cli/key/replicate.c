@@ -17,17 +17,6 @@ static const struct option_spec options[] = {
     [OPT_DESTINATION_CLUSTER_ID] = DESTINATION_CLUSTER_OPTION("the key"),
 };
 
-static const struct example examples[] = {
-    {"Copy a key to a clone of its cluster",
-	"key replicate --filter attr.label=data --source-cluster-id <SOURCE_CLUSTER_ID> "
-	"--destination-cluster-id <DESTINATION_CLUSTER_ID>"},
-};
-
-static int check(const struct args *args, struct error *err)
-{
-	return option_filter_check(args, OPT_FILTER, err);
-}
-
 static int run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
 {
@@ -74,13 +63,15 @@ const struct command command_key_replicate = {
 	"An hsm1.medium cluster rejects keys that only hsm2m.medium supports. These are ML-DSA "
 	"keys, RSA keys with derive=true, and keys that were changed to extractable=false after "
 	"they were generated. An hsm1.medium cluster can store up to 3,300 keys.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS(options),
+    EXAMPLES({
+	{"Copy a key to a clone of its cluster",
+	    "key replicate --filter attr.label=data --source-cluster-id <SOURCE_CLUSTER_ID> "
+	    "--destination-cluster-id <DESTINATION_CLUSTER_ID>"},
+    }),
     .reply = &key_message_reply,
     .needs = NEEDS_TWO_CLUSTERS,
     .roles = BY_ADMIN | BY_CRYPTO_USER,
-    .check = check,
+    .check = check_filter_option,
     .run = run,
 };

@@ -7,12 +7,10 @@
 
 #include <inttypes.h>
 
-static const struct reply_node user_coverage_fields[] = {
+static const struct reply_node user_coverage = OBJECT_OF({
     {.name = "username", .type = REPLY_STRING},
     {.name = "key-coverage", .type = REPLY_STRING},
-};
-
-static const struct reply_node user_coverage = OBJECT_NODE("", user_coverage_fields);
+});
 
 static const struct reply_node quorum_fields[] = {
     {.name = "manage-key-quorum-value", .type = REPLY_NUMBER},
@@ -63,21 +61,16 @@ const struct reply_node listed_key_fields[KEY_FIELDS] = {
     OBJECT_NODE("attributes", listed_attribute_fields),
 };
 
-static const struct reply_node key_reply_fields[] = {KEY_NODE("key")};
-static const struct reply_node key_message_fields[] = {
+const struct reply_node key_reply = OBJECT_OF({KEY_NODE("key")});
+const struct reply_node key_message_reply = OBJECT_OF({
     KEY_NODE("key"),
     {.name = "message", .type = REPLY_STRING},
-};
-static const struct reply_node message_fields[] = {{.name = "message", .type = REPLY_STRING}};
-static const struct reply_node key_pair_fields[] = {
+});
+const struct reply_node message_reply = OBJECT_OF({{.name = "message", .type = REPLY_STRING}});
+const struct reply_node key_pair_reply = OBJECT_OF({
     KEY_NODE("public_key"),
     KEY_NODE("private_key"),
-};
-
-const struct reply_node key_reply = OBJECT_NODE("", key_reply_fields);
-const struct reply_node key_message_reply = OBJECT_NODE("", key_message_fields);
-const struct reply_node message_reply = OBJECT_NODE("", message_fields);
-const struct reply_node key_pair_reply = OBJECT_NODE("", key_pair_fields);
+});
 
 void reply_key_reference(struct reply *reply, const char *name, uint64_t reference)
 {

@@ -38,14 +38,6 @@ static const struct option_spec options[] = {
     [OPT_APPROVAL] = APPROVAL_OPTION,
 };
 
-static const struct example examples[] = {
-    {"Allow a key to encrypt data",
-	"key set-attribute --filter attr.label=data --name encrypt --value true"},
-    {"Change a key's label",
-	"key set-attribute --filter attr.label=sign-priv attr.class=private-key --name label "
-	"--value \"signing key 2\""},
-};
-
 /* The one attribute that --name and --value make. */
 static int read_attribute(
     const struct args *args, struct attribute_list *attributes, struct error *err)
@@ -118,10 +110,14 @@ const struct command command_key_set_attribute = {
 	"attributes.\n\n" KEY_APPROVAL_TEXT(
 	    "--approval", "key-management", "the key") " An admin doesn't need approval to set the "
 		"'trusted' attribute.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS(options),
+    EXAMPLES({
+	{"Allow a key to encrypt data",
+	    "key set-attribute --filter attr.label=data --name encrypt --value true"},
+	{"Change a key's label",
+	    "key set-attribute --filter attr.label=sign-priv attr.class=private-key --name label "
+	    "--value \"signing key 2\""},
+    }),
     .reply = &message_reply,
     .needs = NEEDS_CLUSTER | NEEDS_LOGIN,
     .roles = BY_ADMIN | BY_CRYPTO_USER,

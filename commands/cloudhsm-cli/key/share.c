@@ -39,11 +39,6 @@ struct key_sharing {
 	const char *done; /* what the answer says */
 };
 
-static int check(const struct args *args, struct error *err)
-{
-	return option_filter_check(args, SHARING_FILTER, err);
-}
-
 static int run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
 {
@@ -68,11 +63,6 @@ static int run(struct command_context *context, const struct args *args, struct 
 static const struct option_spec share_options[] =
     KEY_SHARING_OPTIONS("the key to share", "Username of the user to share the key with");
 
-static const struct example share_examples[] = {
-    {"Let another crypto user use a key",
-	"key share --filter attr.label=data --username bob --role crypto-user"},
-};
-
 const struct command command_key_share = {
     .path = "key share",
     .summary = "Share a key in the HSM cluster with another user",
@@ -85,25 +75,21 @@ const struct command command_key_share = {
 	"admin, because admins can't use keys. To see who a key is shared with, run 'key list "
 	"--verbose'. Its shared-users field lists the most recently added user last.\n\n" KEY_APPROVAL_TEXT(
 	    "--approval", "key-management", "the key"),
-    .options = share_options,
-    .n_options = ARRAY_LENGTH(share_options),
-    .examples = share_examples,
-    .n_examples = ARRAY_LENGTH(share_examples),
+    OPTIONS(share_options),
+    EXAMPLES({
+	{"Let another crypto user use a key",
+	    "key share --filter attr.label=data --username bob --role crypto-user"},
+    }),
     .reply = &message_reply,
     .needs = NEEDS_CLUSTER | NEEDS_LOGIN,
     .roles = BY_CRYPTO_USER,
     .data = &(const struct key_sharing){key_share, "Key shared successfully"},
-    .check = check,
+    .check = check_filter_option,
     .run = run,
 };
 
 static const struct option_spec unshare_options[] =
     KEY_SHARING_OPTIONS("the key to unshare", "Username of the user to stop sharing the key with");
-
-static const struct example unshare_examples[] = {
-    {"Stop sharing a key with bob",
-	"key unshare --filter attr.label=lent --username bob --role crypto-user"},
-};
 
 const struct command command_key_unshare = {
     .path = "key unshare",
@@ -112,14 +98,15 @@ const struct command command_key_unshare = {
 	"Stops sharing a key with a crypto user, who can then no longer see or use it. Only the "
 	"owner of a key may unshare it. You can't unshare a key if that would leave fewer users "
 	"than its quorum requires.\n\n" KEY_APPROVAL_TEXT("--approval", "key-management", "the key"),
-    .options = unshare_options,
-    .n_options = ARRAY_LENGTH(unshare_options),
-    .examples = unshare_examples,
-    .n_examples = ARRAY_LENGTH(unshare_examples),
+    OPTIONS(unshare_options),
+    EXAMPLES({
+	{"Stop sharing a key with bob",
+	    "key unshare --filter attr.label=lent --username bob --role crypto-user"},
+    }),
     .reply = &message_reply,
     .needs = NEEDS_CLUSTER | NEEDS_LOGIN,
     .roles = BY_CRYPTO_USER,
     .data = &(const struct key_sharing){key_unshare, "Key unshared successfully"},
-    .check = check,
+    .check = check_filter_option,
     .run = run,
 };

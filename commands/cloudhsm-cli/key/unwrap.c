@@ -256,23 +256,11 @@ static const struct option_spec rsa_options[] = {
     KEY_UNWRAP_OPTIONS("the RSA private key", 0),
 };
 
-#define UNWRAP_COMMAND(mechanism, option_table, example_table)                                     \
-	.options = (option_table), .n_options = ARRAY_LENGTH(option_table),                        \
-	.examples = (example_table), .n_examples = ARRAY_LENGTH(example_table),                    \
+#define UNWRAP_COMMAND(mechanism, option_table)                                                    \
+	OPTIONS(option_table),                                                                     \
 	.needs = NEEDS_CLUSTER | NEEDS_LOGIN, .roles = BY_CRYPTO_USER,                             \
 	.data = &(const enum wrap_mechanism){mechanism},                                           \
 	.reply = &key_reply, .run = run
-
-static const struct example aes_gcm_examples[] = {
-    {"Unwrap an AES key from a file",
-	"key unwrap aes-gcm --filter attr.label=kek --tag-length-bits 128 --iv "
-	"0x9f3c1d5a7e2b4c6d8e0f1a2b --key-type-class aes --label data-copy --data-path "
-	"wrapped-gcm.bin"},
-    {"Unwrap an AES key that can decrypt data but can never be exported again",
-	"key unwrap aes-gcm --filter attr.label=kek --tag-length-bits 128 --iv "
-	"0x9f3c1d5a7e2b4c6d8e0f1a2b --key-type-class aes --label data-sealed --data-path "
-	"wrapped-gcm.bin --attributes decrypt=true extractable=false"},
-};
 
 static int check_with_iv(const struct args *args, struct error *err)
 {
@@ -295,18 +283,18 @@ const struct command command_key_unwrap_aes_gcm = {
 		   "--tag-length-bits, --aad and --iv must have the values that were used to wrap "
 		   "the key; key wrap aes-gcm returns the IV. The openssl command cannot encrypt "
 		   "with GCM; its library can.\n\n" KEY_UNWRAP_TEXT,
-    UNWRAP_COMMAND(WRAP_AES_GCM, gcm_iv_options, aes_gcm_examples),
+    EXAMPLES({
+	{"Unwrap an AES key from a file",
+	    "key unwrap aes-gcm --filter attr.label=kek --tag-length-bits 128 --iv "
+	    "0x9f3c1d5a7e2b4c6d8e0f1a2b --key-type-class aes --label data-copy --data-path "
+	    "wrapped-gcm.bin"},
+	{"Unwrap an AES key that can decrypt data but can never be exported again",
+	    "key unwrap aes-gcm --filter attr.label=kek --tag-length-bits 128 --iv "
+	    "0x9f3c1d5a7e2b4c6d8e0f1a2b --key-type-class aes --label data-sealed --data-path "
+	    "wrapped-gcm.bin --attributes decrypt=true extractable=false"},
+    }),
+    UNWRAP_COMMAND(WRAP_AES_GCM, gcm_iv_options),
     .check = check_with_iv,
-};
-
-static const struct example aes_no_pad_examples[] = {
-    {"Unwrap an AES key from a file",
-	"key unwrap aes-no-pad --filter attr.label=kek --key-type-class aes --label data-copy "
-	"--data-path wrapped-no-pad.bin"},
-    {"Unwrap an AES key that can decrypt data but can never be exported again",
-	"key unwrap aes-no-pad --filter attr.label=kek --key-type-class aes --label "
-	"data-sealed --data-path wrapped-no-pad.bin --attributes decrypt=true "
-	"extractable=false"},
 };
 
 const struct command command_key_unwrap_aes_no_pad = {
@@ -317,18 +305,17 @@ const struct command command_key_unwrap_aes_no_pad = {
 	"AES key in the cluster, for example by 'key wrap aes-no-pad'.\n\n"
 	OPENSSL_UNDER_AES "  " OPENSSL_WRAP OPENSSL_KEY(
 	    "kek.bin") " -in key.bin -out wrapped-no-pad.bin\n\n" KEY_UNWRAP_TEXT,
-    UNWRAP_COMMAND(WRAP_AES_NO_PAD, aes_options, aes_no_pad_examples),
+    EXAMPLES({
+	{"Unwrap an AES key from a file",
+	    "key unwrap aes-no-pad --filter attr.label=kek --key-type-class aes --label data-copy "
+	    "--data-path wrapped-no-pad.bin"},
+	{"Unwrap an AES key that can decrypt data but can never be exported again",
+	    "key unwrap aes-no-pad --filter attr.label=kek --key-type-class aes --label "
+	    "data-sealed --data-path wrapped-no-pad.bin --attributes decrypt=true "
+	    "extractable=false"},
+    }),
+    UNWRAP_COMMAND(WRAP_AES_NO_PAD, aes_options),
     .check = check,
-};
-
-static const struct example aes_pkcs5_pad_examples[] = {
-    {"Unwrap an AES key from a file",
-	"key unwrap aes-pkcs5-pad --filter attr.label=kek --key-type-class aes --label "
-	"data-copy --data-path wrapped-pkcs5-pad.bin"},
-    {"Unwrap an AES key that can decrypt data but can never be exported again",
-	"key unwrap aes-pkcs5-pad --filter attr.label=kek --key-type-class aes --label "
-	"data-sealed --data-path wrapped-pkcs5-pad.bin --attributes decrypt=true "
-	"extractable=false"},
 };
 
 const struct command command_key_unwrap_aes_pkcs5_pad = {
@@ -342,18 +329,17 @@ const struct command command_key_unwrap_aes_pkcs5_pad = {
 	"    " OPENSSL_WRAP OPENSSL_KEY("kek.bin") " -out wrapped-pkcs5-pad.bin\n\n"
 	    "The printf command adds the eight bytes of padding that are required if the key's "
 	    "length is a multiple of 8.\n\n" KEY_UNWRAP_TEXT,
-    UNWRAP_COMMAND(WRAP_AES_PKCS5_PAD, aes_options, aes_pkcs5_pad_examples),
+    EXAMPLES({
+	{"Unwrap an AES key from a file",
+	    "key unwrap aes-pkcs5-pad --filter attr.label=kek --key-type-class aes --label "
+	    "data-copy --data-path wrapped-pkcs5-pad.bin"},
+	{"Unwrap an AES key that can decrypt data but can never be exported again",
+	    "key unwrap aes-pkcs5-pad --filter attr.label=kek --key-type-class aes --label "
+	    "data-sealed --data-path wrapped-pkcs5-pad.bin --attributes decrypt=true "
+	    "extractable=false"},
+    }),
+    UNWRAP_COMMAND(WRAP_AES_PKCS5_PAD, aes_options),
     .check = check,
-};
-
-static const struct example aes_zero_pad_examples[] = {
-    {"Unwrap an AES key from a file",
-	"key unwrap aes-zero-pad --filter attr.label=kek --key-type-class aes --label "
-	"data-copy --data-path wrapped-zero-pad.bin"},
-    {"Unwrap an AES key that can decrypt data but can never be exported again",
-	"key unwrap aes-zero-pad --filter attr.label=kek --key-type-class aes --label "
-	"data-sealed --data-path wrapped-zero-pad.bin --attributes decrypt=true "
-	"extractable=false"},
 };
 
 const struct command command_key_unwrap_aes_zero_pad = {
@@ -364,18 +350,17 @@ const struct command command_key_unwrap_aes_zero_pad = {
 		   "aes-zero-pad'.\n\n"
 		   OPENSSL_UNDER_AES "  " OPENSSL_WRAP_PAD OPENSSL_KEY(
 		       "kek.bin") " -in key.bin -out wrapped-zero-pad.bin\n\n" KEY_UNWRAP_TEXT,
-    UNWRAP_COMMAND(WRAP_AES_ZERO_PAD, aes_options, aes_zero_pad_examples),
+    EXAMPLES({
+	{"Unwrap an AES key from a file",
+	    "key unwrap aes-zero-pad --filter attr.label=kek --key-type-class aes --label "
+	    "data-copy --data-path wrapped-zero-pad.bin"},
+	{"Unwrap an AES key that can decrypt data but can never be exported again",
+	    "key unwrap aes-zero-pad --filter attr.label=kek --key-type-class aes --label "
+	    "data-sealed --data-path wrapped-zero-pad.bin --attributes decrypt=true "
+	    "extractable=false"},
+    }),
+    UNWRAP_COMMAND(WRAP_AES_ZERO_PAD, aes_options),
     .check = check,
-};
-
-static const struct example cloudhsm_aes_gcm_examples[] = {
-    {"Unwrap an AES key from a file",
-	"key unwrap cloudhsm-aes-gcm --filter attr.label=kek --tag-length-bits 128 "
-	"--key-type-class aes --label data-copy --data-path wrapped-cloudhsm-gcm.bin"},
-    {"Unwrap an AES key that can decrypt data but can never be exported again",
-	"key unwrap cloudhsm-aes-gcm --filter attr.label=kek --tag-length-bits 128 "
-	"--key-type-class aes --label data-sealed --data-path wrapped-cloudhsm-gcm.bin "
-	"--attributes decrypt=true extractable=false"},
 };
 
 const struct command command_key_unwrap_cloudhsm_aes_gcm = {
@@ -386,18 +371,17 @@ const struct command command_key_unwrap_cloudhsm_aes_gcm = {
 		   "The data consists of a 12-byte IV, the ciphertext, and the tag.\n\n"
 		   "--tag-length-bits and --aad must have the values that were used to wrap the "
 		   "key.\n\n" KEY_UNWRAP_TEXT,
-    UNWRAP_COMMAND(WRAP_CLOUDHSM_AES_GCM, gcm_options, cloudhsm_aes_gcm_examples),
+    EXAMPLES({
+	{"Unwrap an AES key from a file",
+	    "key unwrap cloudhsm-aes-gcm --filter attr.label=kek --tag-length-bits 128 "
+	    "--key-type-class aes --label data-copy --data-path wrapped-cloudhsm-gcm.bin"},
+	{"Unwrap an AES key that can decrypt data but can never be exported again",
+	    "key unwrap cloudhsm-aes-gcm --filter attr.label=kek --tag-length-bits 128 "
+	    "--key-type-class aes --label data-sealed --data-path wrapped-cloudhsm-gcm.bin "
+	    "--attributes decrypt=true extractable=false"},
+    }),
+    UNWRAP_COMMAND(WRAP_CLOUDHSM_AES_GCM, gcm_options),
     .check = check,
-};
-
-static const struct example rsa_aes_examples[] = {
-    {"Unwrap an AES key from a file",
-	"key unwrap rsa-aes --filter attr.label=unwrapping --hash-function sha256 --mgf "
-	"mgf1-sha256 --key-type-class aes --label data-copy --data-path wrapped.bin"},
-    {"Unwrap an AES key that can decrypt data but can never be exported again",
-	"key unwrap rsa-aes --filter attr.label=unwrapping --hash-function sha256 --mgf "
-	"mgf1-sha256 --key-type-class AES --label data-sealed --data-path wrapped.bin "
-	"--attributes decrypt=true extractable=false"},
 };
 
 const struct command command_key_unwrap_rsa_aes = {
@@ -415,14 +399,17 @@ const struct command command_key_unwrap_rsa_aes = {
 			   "  cat wrapped-aes.bin wrapped-key.bin > wrapped.bin\n\n"
 			   "The third command needs openssl 3.4 or older.\n\n" KEY_UNWRAP_TEXT
 			   "\n\n" HASH_SPELLINGS_TEXT,
-    UNWRAP_COMMAND(WRAP_RSA_AES, oaep_options, rsa_aes_examples),
+    EXAMPLES({
+	{"Unwrap an AES key from a file",
+	    "key unwrap rsa-aes --filter attr.label=unwrapping --hash-function sha256 --mgf "
+	    "mgf1-sha256 --key-type-class aes --label data-copy --data-path wrapped.bin"},
+	{"Unwrap an AES key that can decrypt data but can never be exported again",
+	    "key unwrap rsa-aes --filter attr.label=unwrapping --hash-function sha256 --mgf "
+	    "mgf1-sha256 --key-type-class AES --label data-sealed --data-path wrapped.bin "
+	    "--attributes decrypt=true extractable=false"},
+    }),
+    UNWRAP_COMMAND(WRAP_RSA_AES, oaep_options),
     .check = check,
-};
-
-static const struct example rsa_oaep_examples[] = {
-    {"Unwrap an AES key from a file",
-	"key unwrap rsa-oaep --filter attr.label=unwrapping --hash-function sha256 --mgf "
-	"mgf1-sha256 --key-type-class aes --label data-copy --data-path wrapped-oaep.bin"},
 };
 
 const struct command command_key_unwrap_rsa_oaep = {
@@ -436,14 +423,13 @@ const struct command command_key_unwrap_rsa_oaep = {
 	"Use this command to import keys that were created elsewhere, including 24-byte 3DES keys "
 	"(--key-type-class des3).\n\n" OPENSSL_UNDER_RSA OPENSSL_OAEP(
 	    "key.bin", "wrapped-oaep.bin") "\n" KEY_UNWRAP_TEXT "\n\n" HASH_SPELLINGS_TEXT,
-    UNWRAP_COMMAND(WRAP_RSA_OAEP, oaep_options, rsa_oaep_examples),
+    EXAMPLES({
+	{"Unwrap an AES key from a file",
+	    "key unwrap rsa-oaep --filter attr.label=unwrapping --hash-function sha256 --mgf "
+	    "mgf1-sha256 --key-type-class aes --label data-copy --data-path wrapped-oaep.bin"},
+    }),
+    UNWRAP_COMMAND(WRAP_RSA_OAEP, oaep_options),
     .check = check,
-};
-
-static const struct example rsa_pkcs_examples[] = {
-    {"Unwrap an AES key from a file",
-	"key unwrap rsa-pkcs --filter attr.label=unwrapping --key-type-class aes --label "
-	"data-copy --data-path wrapped-pkcs.bin"},
 };
 
 const struct command command_key_unwrap_rsa_pkcs = {
@@ -456,6 +442,11 @@ const struct command command_key_unwrap_rsa_pkcs = {
 	"rsa-oaep with them instead. See localhsm-policy(7).\n\n"
 	OPENSSL_UNDER_RSA "  openssl pkeyutl -encrypt -pubin -inkey wrapping.pem \\\n"
 	"    -in key.bin -out wrapped-pkcs.bin\n\n" KEY_UNWRAP_TEXT,
-    UNWRAP_COMMAND(WRAP_RSA_PKCS, rsa_options, rsa_pkcs_examples),
+    EXAMPLES({
+	{"Unwrap an AES key from a file",
+	    "key unwrap rsa-pkcs --filter attr.label=unwrapping --key-type-class aes --label "
+	    "data-copy --data-path wrapped-pkcs.bin"},
+    }),
+    UNWRAP_COMMAND(WRAP_RSA_PKCS, rsa_options),
     .check = check,
 };

@@ -63,31 +63,27 @@ enum key_wrap_option {
  */
 #define FILE_MODE 0600
 
-static const struct reply_node fields[] = {
+static const struct reply_node key_wrap_reply = OBJECT_OF({
     {.name = "payload_key_reference", .type = REPLY_STRING},
     {.name = "wrapping_key_reference", .type = REPLY_STRING},
     {.name = "wrapped_key_data", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
     {.name = "path", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
-};
+});
 
-static const struct reply_node iv_fields[] = {
+static const struct reply_node key_wrap_iv_reply = OBJECT_OF({
     {.name = "payload_key_reference", .type = REPLY_STRING},
     {.name = "wrapping_key_reference", .type = REPLY_STRING},
     {.name = "iv", .type = REPLY_STRING},
     {.name = "wrapped_key_data", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
     {.name = "path", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
-};
+});
 
-static const struct reply_node oaep_fields[] = {
+static const struct reply_node key_wrap_oaep_reply = OBJECT_OF({
     {.name = "payload-key-reference", .type = REPLY_STRING},
     {.name = "wrapping-key-reference", .type = REPLY_STRING},
     {.name = "wrapped-key-data", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
     {.name = "path", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
-};
-
-static const struct reply_node key_wrap_reply = OBJECT_NODE("", fields);
-static const struct reply_node key_wrap_iv_reply = OBJECT_NODE("", iv_fields);
-static const struct reply_node key_wrap_oaep_reply = OBJECT_NODE("", oaep_fields);
+});
 
 static int check(const struct args *args, struct error *err)
 {
@@ -218,21 +214,11 @@ static const struct option_spec rsa_options[] = {
     KEY_WRAP_OPTIONS("the RSA public key"),
 };
 
-#define WRAP_COMMAND(mechanism, option_table, example_table)                                       \
-	.options = (option_table), .n_options = ARRAY_LENGTH(option_table),                        \
-	.examples = (example_table), .n_examples = ARRAY_LENGTH(example_table),                    \
+#define WRAP_COMMAND(mechanism, option_table)                                                      \
+	OPTIONS(option_table),                                                                     \
 	.needs = NEEDS_CLUSTER | NEEDS_LOGIN, .roles = BY_CRYPTO_USER,                             \
 	.data = &(const enum wrap_mechanism){mechanism},                                           \
 	.check = check, .run = run
-
-static const struct example aes_gcm_examples[] = {
-    {"Wrap a key into a file, and print the IV",
-	"key wrap aes-gcm --payload-filter attr.label=data --wrapping-filter attr.label=kek "
-	"--tag-length-bits 128 --path data.gcm"},
-    {"Wrap a key with four bytes of additional authenticated data",
-	"key wrap aes-gcm --payload-filter attr.label=sign-priv --wrapping-filter "
-	"attr.label=kek --tag-length-bits 96 --aad 0x6b657931"},
-};
 
 const struct command command_key_wrap_aes_gcm = {
     .path = "key wrap aes-gcm",
@@ -244,17 +230,16 @@ const struct command command_key_wrap_aes_gcm = {
 	"wrapped key, because 'key unwrap aes-gcm' requires it. The wrapped key is the ciphertext "
 	"followed by the tag, whose length is --tag-length-bits. The --aad value isn't stored in "
 	"the wrapped key, so you must specify it again to unwrap the key.\n\n" KEY_WRAP_TEXT,
-    WRAP_COMMAND(WRAP_AES_GCM, gcm_options, aes_gcm_examples),
+    EXAMPLES({
+	{"Wrap a key into a file, and print the IV",
+	    "key wrap aes-gcm --payload-filter attr.label=data --wrapping-filter attr.label=kek "
+	    "--tag-length-bits 128 --path data.gcm"},
+	{"Wrap a key with four bytes of additional authenticated data",
+	    "key wrap aes-gcm --payload-filter attr.label=sign-priv --wrapping-filter "
+	    "attr.label=kek --tag-length-bits 96 --aad 0x6b657931"},
+    }),
+    WRAP_COMMAND(WRAP_AES_GCM, gcm_options),
     .reply = &key_wrap_iv_reply,
-};
-
-static const struct example aes_no_pad_examples[] = {
-    {"Wrap a key into a file",
-	"key wrap aes-no-pad --payload-filter attr.label=data --wrapping-filter "
-	"attr.label=kek --path data.kw"},
-    {"Wrap a key, and print the result in base64",
-	"key wrap aes-no-pad --payload-filter attr.label=data --wrapping-filter "
-	"attr.label=kek"},
 };
 
 const struct command command_key_wrap_aes_no_pad = {
@@ -269,17 +254,16 @@ const struct command command_key_wrap_aes_no_pad = {
 		   "The length of a private key's PKCS #8 encoding isn't always a multiple of 8 "
 		   "bytes. It depends on the curve for EC keys, and varies even between RSA keys "
 		   "of the same size.\n\n" KEY_WRAP_TEXT,
-    WRAP_COMMAND(WRAP_AES_NO_PAD, aes_options, aes_no_pad_examples),
+    EXAMPLES({
+	{"Wrap a key into a file",
+	    "key wrap aes-no-pad --payload-filter attr.label=data --wrapping-filter "
+	    "attr.label=kek --path data.kw"},
+	{"Wrap a key, and print the result in base64",
+	    "key wrap aes-no-pad --payload-filter attr.label=data --wrapping-filter "
+	    "attr.label=kek"},
+    }),
+    WRAP_COMMAND(WRAP_AES_NO_PAD, aes_options),
     .reply = &key_wrap_reply,
-};
-
-static const struct example aes_pkcs5_pad_examples[] = {
-    {"Wrap a private key into a file",
-	"key wrap aes-pkcs5-pad --payload-filter attr.label=sign-priv --wrapping-filter "
-	"attr.label=kek --path sign.wrapped"},
-    {"Wrap a key, and print the result in base64",
-	"key wrap aes-pkcs5-pad --payload-filter attr.label=data --wrapping-filter "
-	"attr.label=kek"},
 };
 
 const struct command command_key_wrap_aes_pkcs5_pad = {
@@ -292,17 +276,16 @@ const struct command command_key_wrap_aes_pkcs5_pad = {
 	"This combination is not standardized, and few programs other than CloudHSM can unwrap the "
 	"result. For a standard format that supports the same keys, use "
 	"aes-zero-pad.\n\n" KEY_WRAP_TEXT,
-    WRAP_COMMAND(WRAP_AES_PKCS5_PAD, aes_options, aes_pkcs5_pad_examples),
+    EXAMPLES({
+	{"Wrap a private key into a file",
+	    "key wrap aes-pkcs5-pad --payload-filter attr.label=sign-priv --wrapping-filter "
+	    "attr.label=kek --path sign.wrapped"},
+	{"Wrap a key, and print the result in base64",
+	    "key wrap aes-pkcs5-pad --payload-filter attr.label=data --wrapping-filter "
+	    "attr.label=kek"},
+    }),
+    WRAP_COMMAND(WRAP_AES_PKCS5_PAD, aes_options),
     .reply = &key_wrap_reply,
-};
-
-static const struct example aes_zero_pad_examples[] = {
-    {"Wrap a private key into a file",
-	"key wrap aes-zero-pad --payload-filter attr.label=sign-priv --wrapping-filter "
-	"attr.label=kek --path sign.kwp"},
-    {"Wrap a key, and print the result in base64",
-	"key wrap aes-zero-pad --payload-filter attr.label=data --wrapping-filter "
-	"attr.label=kek"},
 };
 
 const struct command command_key_wrap_aes_zero_pad = {
@@ -313,17 +296,16 @@ const struct command command_key_wrap_aes_zero_pad = {
 	"NIST SP 800-38F KWP). The payload can be any size. The payload is padded with zeros to a "
 	"multiple of 8 bytes. The wrapped key is 8 bytes longer than the padded "
 	"payload.\n\n" KEY_WRAP_TEXT,
-    WRAP_COMMAND(WRAP_AES_ZERO_PAD, aes_options, aes_zero_pad_examples),
+    EXAMPLES({
+	{"Wrap a private key into a file",
+	    "key wrap aes-zero-pad --payload-filter attr.label=sign-priv --wrapping-filter "
+	    "attr.label=kek --path sign.kwp"},
+	{"Wrap a key, and print the result in base64",
+	    "key wrap aes-zero-pad --payload-filter attr.label=data --wrapping-filter "
+	    "attr.label=kek"},
+    }),
+    WRAP_COMMAND(WRAP_AES_ZERO_PAD, aes_options),
     .reply = &key_wrap_reply,
-};
-
-static const struct example cloudhsm_aes_gcm_examples[] = {
-    {"Wrap a key into a file",
-	"key wrap cloudhsm-aes-gcm --payload-filter attr.label=data --wrapping-filter "
-	"attr.label=kek --tag-length-bits 128 --path data.gcm"},
-    {"Wrap a key with four bytes of additional authenticated data",
-	"key wrap cloudhsm-aes-gcm --payload-filter attr.label=sign-priv --wrapping-filter "
-	"attr.label=kek --tag-length-bits 96 --aad 0x6b657931"},
 };
 
 const struct command command_key_wrap_cloudhsm_aes_gcm = {
@@ -335,17 +317,16 @@ const struct command command_key_wrap_cloudhsm_aes_gcm = {
 	"The wrapped key consists of a new 12-byte IV from the HSM, the ciphertext, and the tag, "
 	"whose length is --tag-length-bits. The --aad value isn't stored in the wrapped key, so "
 	"you must specify it again to unwrap the key.\n\n" KEY_WRAP_TEXT,
-    WRAP_COMMAND(WRAP_CLOUDHSM_AES_GCM, gcm_options, cloudhsm_aes_gcm_examples),
+    EXAMPLES({
+	{"Wrap a key into a file",
+	    "key wrap cloudhsm-aes-gcm --payload-filter attr.label=data --wrapping-filter "
+	    "attr.label=kek --tag-length-bits 128 --path data.gcm"},
+	{"Wrap a key with four bytes of additional authenticated data",
+	    "key wrap cloudhsm-aes-gcm --payload-filter attr.label=sign-priv --wrapping-filter "
+	    "attr.label=kek --tag-length-bits 96 --aad 0x6b657931"},
+    }),
+    WRAP_COMMAND(WRAP_CLOUDHSM_AES_GCM, gcm_options),
     .reply = &key_wrap_reply,
-};
-
-static const struct example rsa_aes_examples[] = {
-    {"Wrap a key into a file",
-	"key wrap rsa-aes --payload-filter attr.label=data --wrapping-filter "
-	"attr.label=wrapping --hash-function sha256 --mgf mgf1-sha256 --path data.wrapped"},
-    {"Wrap a private key, and print the result in base64",
-	"key wrap rsa-aes --payload-filter attr.label=sign-priv --wrapping-filter "
-	"attr.label=wrapping --hash-function sha256 --mgf mgf1-sha256"},
 };
 
 const struct command command_key_wrap_rsa_aes = {
@@ -362,17 +343,16 @@ const struct command command_key_wrap_rsa_aes = {
 		   "wrapped under the temporary key with AES key wrap with padding (RFC 5649). "
 		   "PKCS #11 calls this CKM_RSA_AES_KEY_WRAP.\n\n"
 		   KEY_WRAP_TEXT "\n\n" HASH_SPELLINGS_TEXT,
-    WRAP_COMMAND(WRAP_RSA_AES, oaep_options, rsa_aes_examples),
+    EXAMPLES({
+	{"Wrap a key into a file",
+	    "key wrap rsa-aes --payload-filter attr.label=data --wrapping-filter "
+	    "attr.label=wrapping --hash-function sha256 --mgf mgf1-sha256 --path data.wrapped"},
+	{"Wrap a private key, and print the result in base64",
+	    "key wrap rsa-aes --payload-filter attr.label=sign-priv --wrapping-filter "
+	    "attr.label=wrapping --hash-function sha256 --mgf mgf1-sha256"},
+    }),
+    WRAP_COMMAND(WRAP_RSA_AES, oaep_options),
     .reply = &key_wrap_oaep_reply,
-};
-
-static const struct example rsa_oaep_examples[] = {
-    {"Wrap an EC private key into a file",
-	"key wrap rsa-oaep --payload-filter attr.label=sign-priv --wrapping-filter "
-	"attr.label=wrapping --hash-function sha256 --mgf mgf1-sha256 --path key.wrapped"},
-    {"Wrap a key, using AWS KMS's spelling of the hash names",
-	"key wrap rsa-oaep --payload-filter attr.label=sign-priv --wrapping-filter "
-	"attr.label=wrapping --hash-function SHA-256 --mgf SHA-256"},
 };
 
 const struct command command_key_wrap_rsa_oaep = {
@@ -388,17 +368,16 @@ const struct command command_key_wrap_rsa_oaep = {
 	"keys on P-256 (138 bytes) and P-384 (185 bytes), but not for RSA private keys. To wrap an "
 	"RSA private key, use rsa-aes.\n\n"
 	KEY_WRAP_TEXT "\n\n" HASH_SPELLINGS_TEXT,
-    WRAP_COMMAND(WRAP_RSA_OAEP, oaep_options, rsa_oaep_examples),
+    EXAMPLES({
+	{"Wrap an EC private key into a file",
+	    "key wrap rsa-oaep --payload-filter attr.label=sign-priv --wrapping-filter "
+	    "attr.label=wrapping --hash-function sha256 --mgf mgf1-sha256 --path key.wrapped"},
+	{"Wrap a key, using AWS KMS's spelling of the hash names",
+	    "key wrap rsa-oaep --payload-filter attr.label=sign-priv --wrapping-filter "
+	    "attr.label=wrapping --hash-function SHA-256 --mgf SHA-256"},
+    }),
+    WRAP_COMMAND(WRAP_RSA_OAEP, oaep_options),
     .reply = &key_wrap_oaep_reply,
-};
-
-static const struct example rsa_pkcs_examples[] = {
-    {"Wrap a key into a file",
-	"key wrap rsa-pkcs --payload-filter attr.label=data --wrapping-filter "
-	"attr.label=wrapping --path data.wrapped"},
-    {"Wrap an EC private key, and print the result in base64",
-	"key wrap rsa-pkcs --payload-filter attr.label=sign-priv --wrapping-filter "
-	"attr.label=wrapping"},
 };
 
 const struct command command_key_wrap_rsa_pkcs = {
@@ -412,6 +391,14 @@ const struct command command_key_wrap_rsa_pkcs = {
 	"modulus length minus 11, which is 245 bytes for a 2048-bit key. This limit is large "
 	"enough for AES and 3DES keys and for EC private keys, but not for RSA private "
 	"keys.\n\n" KEY_WRAP_TEXT,
-    WRAP_COMMAND(WRAP_RSA_PKCS, rsa_options, rsa_pkcs_examples),
+    EXAMPLES({
+	{"Wrap a key into a file",
+	    "key wrap rsa-pkcs --payload-filter attr.label=data --wrapping-filter "
+	    "attr.label=wrapping --path data.wrapped"},
+	{"Wrap an EC private key, and print the result in base64",
+	    "key wrap rsa-pkcs --payload-filter attr.label=sign-priv --wrapping-filter "
+	    "attr.label=wrapping"},
+    }),
+    WRAP_COMMAND(WRAP_RSA_PKCS, rsa_options),
     .reply = &key_wrap_reply,
 };

@@ -27,11 +27,6 @@ static const struct option_spec options[] = {
 	},
 };
 
-static const struct example examples[] = {
-    {"Delete your own tokens", "quorum token-sign delete --scope user"},
-    {"Delete all tokens", "quorum token-sign delete --scope all"},
-};
-
 static const struct reply_node answer = {.name = "", .type = REPLY_STRING};
 
 static int run(struct command_context *context, const struct args *args, struct reply *reply,
@@ -53,10 +48,11 @@ const struct command command_quorum_token_sign_delete = {
 	"Deletes your own quorum tokens, or those of all users, from every HSM in the cluster. A "
 	"token file can't approve an operation after its token is deleted. Only admins can run "
 	"this command. It succeeds even if there are no tokens to delete.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS(options),
+    EXAMPLES({
+	{"Delete your own tokens", "quorum token-sign delete --scope user"},
+	{"Delete all tokens", "quorum token-sign delete --scope all"},
+    }),
     .reply = &answer,
     .needs = NEEDS_CLUSTER | NEEDS_LOGIN,
     .roles = BY_ADMIN,

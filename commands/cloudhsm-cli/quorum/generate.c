@@ -44,16 +44,9 @@ static const struct option_spec options[] = {
     [OPT_FILTER] = FILTER_OPTION("filter", "the key for a key-usage or key-management token", 0),
 };
 
-static const struct example examples[] = {
-    {"Generate a token for registering your public key",
-	"quorum token-sign generate --service registration --token registration.token"},
-};
-
-static const struct reply_node answer_fields[] = {
+static const struct reply_node answer = OBJECT_OF({
     {.name = "path", .type = REPLY_STRING},
-};
-
-static const struct reply_node answer = OBJECT_NODE("", answer_fields);
+});
 
 static bool is_about_key(enum quorum_service service)
 {
@@ -132,10 +125,11 @@ const struct command command_quorum_token_sign_generate = {
 	"A token for the 'registration' service doesn't require a login, doesn't involve the HSMs, "
 	"and never expires. Its file has a different format. Sign its 'unsigned' value, and store "
 	"the signature in the 'signed' field. See 'user change-quorum token-sign register'.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS(options),
+    EXAMPLES({
+	{"Generate a token for registering your public key",
+	    "quorum token-sign generate --service registration --token registration.token"},
+    }),
     .reply = &answer,
     .needs = NEEDS_CLUSTER | MAY_LOGIN,
     .check = check,

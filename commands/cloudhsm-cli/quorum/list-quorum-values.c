@@ -7,19 +7,11 @@
 #include "commands/common/roles.h"
 #include "localhsm/quorum.h"
 
-static const struct option_spec options[] = {CLUSTER_ID_OPTION};
-
-static const struct example examples[] = {
-    {"List the quorum values", "quorum token-sign list-quorum-values"},
-};
-
-static const struct reply_node answer_fields[] = {
+static const struct reply_node answer = OBJECT_OF({
     {.name = "user", .type = REPLY_NUMBER},
     {.name = "quorum", .type = REPLY_NUMBER},
     {.name = "cluster", .type = REPLY_NUMBER, .flags = REPLY_OPTIONAL},
-};
-
-static const struct reply_node answer = OBJECT_NODE("", answer_fields);
+});
 
 static int run(struct command_context *context, const struct args *args UNUSED, struct reply *reply,
     struct error *err)
@@ -50,10 +42,8 @@ const struct command command_quorum_token_sign_list_quorum_values = {
 	"If the HSMs have different values, the output shows the highest, and a warning lists the "
 	"HSMs that require fewer approvals. To fix this, set the quorum value again.\n\n"
 	"To see the quorum values of keys, run 'key list --verbose'.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS_OF(CLUSTER_ID_OPTION),
+    EXAMPLES({{"List the quorum values", "quorum token-sign list-quorum-values"}}),
     .reply = &answer,
     .needs = NEEDS_CLUSTER | MAY_LOGIN,
     .run = run,

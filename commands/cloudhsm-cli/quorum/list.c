@@ -11,12 +11,6 @@
 
 #include <stdlib.h>
 
-static const struct option_spec options[] = {CLUSTER_ID_OPTION};
-
-static const struct example examples[] = {
-    {"List the tokens", "quorum token-sign list"},
-};
-
 /* The service's walk-throughs wrap numbers so, its reference does not; which is right is not known. */
 static const struct reply_node value_fields[] = {{.name = "value", .type = REPLY_NUMBER}};
 #define VALUE_NODE(node_name)                                                                      \
@@ -37,16 +31,12 @@ static const struct reply_node value_fields[] = {{.name = "value", .type = REPLY
     OPTIONAL_STRING("key-reference"), \
     NUMBER_NODE("minimum-token-count")
 
-static const struct reply_node token_fields[] = {TOKEN_FIELDS(VALUE_NODE)};
-static const struct reply_node token_node = OBJECT_NODE("", token_fields);
-static const struct reply_node answer_fields[] = {LIST_NODE("tokens", &token_node)};
-static const struct reply_node answer = OBJECT_NODE("", answer_fields);
+static const struct reply_node token_node = OBJECT_OF({TOKEN_FIELDS(VALUE_NODE)});
+static const struct reply_node answer = OBJECT_OF({LIST_NODE("tokens", &token_node)});
 
 /* The other answer to TOKEN_LIST_NUMBERS. */
-static const struct reply_node plain_token_fields[] = {TOKEN_FIELDS(NUMBER_NODE)};
-static const struct reply_node plain_token_node = OBJECT_NODE("", plain_token_fields);
-static const struct reply_node plain_fields[] = {LIST_NODE("tokens", &plain_token_node)};
-static const struct reply_node plain_answer = OBJECT_NODE("", plain_fields);
+static const struct reply_node plain_token_node = OBJECT_OF({TOKEN_FIELDS(NUMBER_NODE)});
+static const struct reply_node plain_answer = OBJECT_OF({LIST_NODE("tokens", &plain_token_node)});
 
 static void reply_value(struct reply *reply, const char *name, uint64_t value)
 {
@@ -111,10 +101,8 @@ const struct command command_quorum_token_sign_list = {
 	"Tokens for key operations are grouped by user, service, and key. The minimum-token-count "
 	"field is the number of tokens in the group. If the HSMs have different counts, the field "
 	"shows the lowest.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS_OF(CLUSTER_ID_OPTION),
+    EXAMPLES({{"List the tokens", "quorum token-sign list"}}),
     .reply = &answer,
     .needs = NEEDS_CLUSTER | NEEDS_LOGIN,
     .roles = BY_ADMIN | BY_CRYPTO_USER,

@@ -40,11 +40,6 @@ static const struct option_spec options[] = {
     [OPT_APPROVAL] = APPROVAL_OPTION,
 };
 
-static const struct example examples[] = {
-    {"Allow user management without approval, which is the default",
-	"quorum token-sign set-quorum-value --service user --value 1"},
-};
-
 static const struct reply_node answer = {.name = "", .type = REPLY_STRING};
 
 static int run(struct command_context *context, const struct args *args, struct reply *reply,
@@ -85,10 +80,11 @@ const struct command command_quorum_token_sign_set_quorum_value = {
 		"still joining the cluster keeps its old value, which might let a single admin act "
 		"alone on that HSM. A warning lists any HSMs that weren't updated. Set the value "
 		"again when those HSMs are reachable.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS(options),
+    EXAMPLES({
+	{"Allow user management without approval, which is the default",
+	    "quorum token-sign set-quorum-value --service user --value 1"},
+    }),
     .reply = &answer,
     .needs = NEEDS_CLUSTER | NEEDS_LOGIN,
     .roles = BY_ADMIN,

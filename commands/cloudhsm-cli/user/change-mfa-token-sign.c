@@ -60,12 +60,6 @@ static const struct option_spec options[] = {
 	},
 };
 
-static const struct example examples[] = {
-    {"Go back to logging in with only a password",
-	"user change-mfa token-sign --username alice --role crypto-user --deregister "
-	"--change-password N3wPassw0rd"},
-};
-
 static int ask_password(struct command_context *context, const struct args *args,
     struct secret *password, struct error *err)
 {
@@ -155,10 +149,12 @@ const struct command command_user_change_mfa_token_sign = {
 	"it. To remove the quorum registration of a user who has no MFA, add "
 	"--change-quorum.\n\n" APPROVAL_TEXT(
 	    "user") " You don't need approval to change your own MFA settings.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS(options),
+    EXAMPLES({
+	{"Go back to logging in with only a password",
+	    "user change-mfa token-sign --username alice --role crypto-user --deregister "
+	    "--change-password N3wPassw0rd"},
+    }),
     .reply = &user_reply,
     .needs = NEEDS_CLUSTER | NEEDS_LOGIN,
     .roles = BY_ADMIN | BY_CRYPTO_USER,

@@ -29,14 +29,6 @@ static const struct option_spec options[] = {
     [OPT_DEREGISTER_QUORUM] = DEREGISTER_OPTION("deregister-quorum", "DEREGISTER-QUORUM", "quorum"),
 };
 
-static const struct example examples[] = {
-    {"Change your own password",
-	"user change-password --username alice --role crypto-user --password N3wPassw0rd"},
-    {"Change your password, and remove your quorum registration",
-	"user change-password --username alice --role crypto-user --password N3wPassw0rd "
-	"--deregister-quorum true"},
-};
-
 static bool is_true(const struct args *args, unsigned option)
 {
 	return args_choice(args, option) == 0;
@@ -73,10 +65,14 @@ const struct command command_user_change_password = {
 	"--deregister-mfa. To remove any user's quorum registration, specify "
 	"--deregister-quorum.\n\n" APPROVAL_TEXT(
 	    "user") " You don't need approval to change your own password.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS(options),
+    EXAMPLES({
+	{"Change your own password",
+	    "user change-password --username alice --role crypto-user --password N3wPassw0rd"},
+	{"Change your password, and remove your quorum registration",
+	    "user change-password --username alice --role crypto-user --password N3wPassw0rd "
+	    "--deregister-quorum true"},
+    }),
     .reply = &user_reply,
     .needs = NEEDS_CLUSTER | NEEDS_LOGIN,
     .roles = BY_ADMIN | BY_CRYPTO_USER,

@@ -29,12 +29,6 @@ static const struct option_spec options[] = {
 	},
 };
 
-static const struct example examples[] = {
-    {"Register your public key with a signed token",
-	"user change-quorum token-sign register --public-key alice.pub --signed-token "
-	"alice.token"},
-};
-
 static int run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
 {
@@ -65,10 +59,12 @@ const struct command command_user_change_quorum_token_sign_register = {
 	"Alternatively, sign the token file with 'localhsm approve <FILE> --key <PEM>'.\n\n"
 	"If you use multi-factor authentication (MFA), you must register the same key that you use "
 	"for MFA.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS(options),
+    EXAMPLES({
+	{"Register your public key with a signed token",
+	    "user change-quorum token-sign register --public-key alice.pub --signed-token "
+	    "alice.token"},
+    }),
     .reply = &user_reply,
     .needs = NEEDS_CLUSTER | NEEDS_LOGIN,
     .roles = BY_ADMIN | BY_CRYPTO_USER,

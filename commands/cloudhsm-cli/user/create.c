@@ -13,12 +13,6 @@ static const struct option_spec options[] = {
 	"underscores"),
 };
 
-static const struct example examples[] = {
-    {"Create a crypto user",
-	"user create --username carol --role crypto-user --password Passw0rd!"},
-    {"Create a second admin", "user create --username officer2 --role admin --password Passw0rd!"},
-};
-
 static int create(struct connection *connection, const struct args *args UNUSED,
     const char *username, enum user_role role, const struct secret *password,
     const struct quorum_approval *approval, struct error *err)
@@ -38,10 +32,13 @@ const struct command command_user_create = {
 	"If a user is missing from some HSMs, 'user list' shows the user's cluster-coverage as "
 	"\"inconsistent\". To fix this, create the user again with the same role and "
 	"password.\n\n" APPROVAL_TEXT("user"),
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS(options),
+    EXAMPLES({
+	{"Create a crypto user",
+	    "user create --username carol --role crypto-user --password Passw0rd!"},
+	{"Create a second admin",
+	    "user create --username officer2 --role admin --password Passw0rd!"},
+    }),
     .reply = &user_reply,
     .needs = NEEDS_CLUSTER | NEEDS_LOGIN,
     .roles = BY_ADMIN,

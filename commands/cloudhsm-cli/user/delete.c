@@ -18,10 +18,6 @@ static const struct option_spec options[] = {
     [OPT_APPROVAL] = APPROVAL_OPTION,
 };
 
-static const struct example examples[] = {
-    {"Delete a crypto user who owns no keys", "user delete --username bob --role crypto-user"},
-};
-
 static int run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
 {
@@ -55,10 +51,10 @@ const struct command command_user_delete = {
 	"Deleting a user also removes that user's access to shared keys, even if those keys "
 	"require a quorum. If a key is left with fewer users than its quorum value, its operations "
 	"can never be approved again.\n\n" APPROVAL_TEXT("user"),
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS(options),
+    EXAMPLES({
+	{"Delete a crypto user who owns no keys", "user delete --username bob --role crypto-user"},
+    }),
     .reply = &user_reply,
     .needs = NEEDS_CLUSTER | NEEDS_LOGIN,
     .roles = BY_ADMIN,

@@ -11,19 +11,11 @@
 
 #include <stdlib.h>
 
-static const struct option_spec options[] = {CLUSTER_ID_OPTION};
-
-static const struct example examples[] = {
-    {"List the users", "user list"},
-};
-
 static const struct reply_node user_node = OBJECT_NODE("", user_view_fields);
 
-static const struct reply_node answer_fields[] = {
+static const struct reply_node answer = OBJECT_OF({
     LIST_NODE("users", &user_node),
-};
-
-static const struct reply_node answer = OBJECT_NODE("", answer_fields);
+});
 
 static int run(struct command_context *context, const struct args *args UNUSED, struct reply *reply,
     struct error *err)
@@ -61,10 +53,8 @@ const struct command command_user_list = {
 	"The cluster-coverage field is \"full\" if the user is identical on every HSM in the "
 	"cluster, and \"inconsistent\" otherwise. To fix inconsistent coverage, create the user "
 	"again.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS_OF(CLUSTER_ID_OPTION),
+    EXAMPLES({{"List the users", "user list"}}),
     .reply = &answer,
     .needs = NEEDS_CLUSTER | MAY_LOGIN,
     .run = run,

@@ -18,18 +18,10 @@ static const struct option_spec options[] = {
     [OPT_DESTINATION_CLUSTER_ID] = DESTINATION_CLUSTER_OPTION("the user"),
 };
 
-static const struct example examples[] = {
-    {"Copy a crypto user to a clone of the cluster",
-	"user replicate --username carol --role crypto-user --source-cluster-id "
-	"<SOURCE_CLUSTER_ID> --destination-cluster-id <DESTINATION_CLUSTER_ID>"},
-};
-
-static const struct reply_node answer_fields[] = {
+static const struct reply_node answer = OBJECT_OF({
     OBJECT_NODE("user", user_view_fields),
     {.name = "message", .type = REPLY_STRING},
-};
-
-static const struct reply_node answer = OBJECT_NODE("", answer_fields);
+});
 
 static int run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
@@ -68,10 +60,12 @@ const struct command command_user_replicate = {
 	"This command doesn't accept quorum approval. It therefore can't add a user if the "
 	"destination's 'user' service has a quorum value of 2 or more. In that case, use 'user "
 	"create' instead.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS(options),
+    EXAMPLES({
+	{"Copy a crypto user to a clone of the cluster",
+	    "user replicate --username carol --role crypto-user --source-cluster-id "
+	    "<SOURCE_CLUSTER_ID> --destination-cluster-id <DESTINATION_CLUSTER_ID>"},
+    }),
     .reply = &answer,
     .needs = NEEDS_TWO_CLUSTERS,
     .roles = BY_ADMIN,

@@ -3,12 +3,10 @@
 
 #include "cli/reply.h"
 
-static const struct reply_node fields[] = {
+const struct reply_node user_reply = OBJECT_OF({
     {.name = "username", .type = REPLY_STRING},
     {.name = "role", .type = REPLY_STRING},
-};
-
-const struct reply_node user_reply = OBJECT_NODE("", fields);
+});
 
 void user_reply_fill(struct reply *reply, const char *username, enum user_role role)
 {
@@ -18,12 +16,10 @@ void user_reply_fill(struct reply *reply, const char *username, enum user_role r
 	reply_end(reply);
 }
 
-static const struct reply_node strategy_fields[] = {
+static const struct reply_node strategy = OBJECT_OF({
     {.name = "strategy", .type = REPLY_STRING},
     {.name = "status", .type = REPLY_STRING},
-};
-
-static const struct reply_node strategy = OBJECT_NODE("", strategy_fields);
+});
 
 const struct reply_node user_view_fields[USER_VIEW_FIELDS] = {
     {.name = "username", .type = REPLY_STRING},

@@ -48,7 +48,8 @@ struct aws_option aws_option_of(const struct args *args, const struct api_member
 	return find_option(args, "", member);
 }
 
-struct aws_option aws_negation_of(const struct args *args, const struct api_member *member)
+/* Returns the --no- option that sets a Boolean request parameter to false. */
+static struct aws_option aws_negation_of(const struct args *args, const struct api_member *member)
 {
 	return find_option(args, "no-", member);
 }

@@ -22,8 +22,6 @@ struct aws_option {
 };
 /* Returns the option that sets a request parameter. */
 struct aws_option aws_option_of(const struct args *args, const struct api_member *member);
-/* Returns the --no- option that sets a Boolean request parameter to false. */
-struct aws_option aws_negation_of(const struct args *args, const struct api_member *member);
 /* Writes the option name for a request parameter to 'flag'. 'prefix' is either "" or "no-". */
 void aws_name_option(const char *prefix, const struct api_member *member, char flag[AWS_FLAG_MAX]);
 

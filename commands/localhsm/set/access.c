@@ -20,15 +20,6 @@ static const struct option_spec options[] = {
 	.help = "Allow only the user who owns the estate's files to use the estate (the default)"},
 };
 
-static const struct example examples[] = {
-    {"Let a web server use the estate through the www-data group", "set access --group www-data"},
-    {"Remove the group's access to the estate", "set access --owner-only"},
-};
-
-static const struct reply_node members[] = {{.name = "access", .type = REPLY_STRING}};
-
-static const struct reply_node answer = OBJECT_NODE("", members);
-
 static int check(const struct args *args, struct error *err)
 {
 	if (args_has(args, OPT_GROUP) && args_has(args, OPT_OWNER))
@@ -94,11 +85,13 @@ const struct command command_set_access = {
 	"If the command fails, nothing is changed. If the command is killed, you can still use the "
 	"estate. Run the command again to finish the change.\n\n"
 	"Changing this setting creates the estate if it doesn't exist. " SHOW_DESCRIPTION,
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
-    .reply = &answer,
+    OPTIONS(options),
+    EXAMPLES({
+	{"Let a web server use the estate through the www-data group",
+	    "set access --group www-data"},
+	{"Remove the group's access to the estate", "set access --owner-only"},
+    }),
+    .reply = SETTING_REPLY("access"),
     .style = ANSWER_FIELDS,
     .check = check,
     .run = run,

@@ -15,13 +15,6 @@ static const struct option_spec options[] = {
 	.help = "The 12-digit AWS account ID. The initial ID is " ESTATE_ACCOUNT},
 };
 
-static const struct example examples[] = {
-    {"Use the same account ID as your test fixtures", "set account-id --id 123456789012"},
-};
-
-static const struct reply_node members[] = {{.name = "account-id", .type = REPLY_STRING}};
-static const struct reply_node answer = OBJECT_NODE("", members);
-
 static int run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
 {
@@ -53,11 +46,11 @@ const struct command command_set_account_id = {
 	"with the previous account ID continue to work. Existing CloudHSM Classic resources keep "
 	"their ARNs.\n\n"
 	"Changing this setting creates the estate if it doesn't exist. " SHOW_DESCRIPTION,
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
-    .reply = &answer,
+    OPTIONS(options),
+    EXAMPLES({
+	{"Use the same account ID as your test fixtures", "set account-id --id 123456789012"},
+    }),
+    .reply = SETTING_REPLY("account-id"),
     .style = ANSWER_FIELDS,
     .run = run,
 };

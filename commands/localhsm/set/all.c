@@ -27,10 +27,6 @@ static const struct reply_node fields[] = {
 };
 static const struct reply_node answer = OBJECT_NODE("", fields);
 
-static const struct example examples[] = {
-    {"Show all settings", "set"},
-};
-
 static int put_plain_field(
     struct estate *estate, const struct reply_node *field, struct reply *reply, struct error *err)
 {
@@ -68,8 +64,7 @@ const struct command command_set = {
     .summary = "Show or change the estate's settings",
     .description = "Without a subcommand, shows all settings of the estate. If the estate doesn't "
 		   "exist yet, the command shows the default values.",
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    EXAMPLES({{"Show all settings", "set"}}),
     .reply = &answer,
     .style = ANSWER_FIELDS,
     .run = run,

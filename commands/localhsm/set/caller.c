@@ -19,16 +19,6 @@ static const struct option_spec options[] = {
 		"session, or the root user. The default caller is " IDENTITY_DEFAULT},
 };
 
-static const struct example examples[] = {
-    {"Attribute API calls to a deployment role",
-	"set caller --arn arn:aws:iam::111122223333:role/deploy"},
-    {"Attribute API calls to the default user of the moto AWS emulator",
-	"set caller --arn arn:aws:sts::111122223333:user/moto"},
-};
-
-static const struct reply_node members[] = {{.name = "caller", .type = REPLY_STRING}};
-static const struct reply_node answer = OBJECT_NODE("", members);
-
 int setting_put_caller(struct estate *estate, struct reply *reply, struct error *err)
 {
 	struct identity caller = {.kind = IDENTITY_USER, .arn = IDENTITY_DEFAULT};
@@ -72,11 +62,14 @@ const struct command command_set_caller = {
 	"change the account ID with 'localhsm set account-id', the identity's ARN changes to "
 	"match. The AWS partition in the ARN depends on the Region of each call.\n\n"
 	"Changing this setting creates the estate if it doesn't exist. " SHOW_DESCRIPTION,
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
-    .reply = &answer,
+    OPTIONS(options),
+    EXAMPLES({
+	{"Attribute API calls to a deployment role",
+	    "set caller --arn arn:aws:iam::111122223333:role/deploy"},
+	{"Attribute API calls to the default user of the moto AWS emulator",
+	    "set caller --arn arn:aws:sts::111122223333:user/moto"},
+    }),
+    .reply = SETTING_REPLY("caller"),
     .style = ANSWER_FIELDS,
     .run = run,
 };

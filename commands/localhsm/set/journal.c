@@ -5,20 +5,9 @@
 #include "cli/reply.h"
 #include "commands/common/roles.h"
 #include "commands/localhsm/app.h"
+#include "commands/localhsm/set/show.h"
 #include "lab/movement.h"
 #include "localhsm/journal.h"
-
-static const struct reply_node members[] = {{.name = "journal", .type = REPLY_STRING}};
-
-static const struct reply_node answer = OBJECT_NODE("", members);
-
-static const struct example on_examples[] = {
-    {"Start recording commands before you rehearse a migration", "set journal on"},
-};
-
-static const struct example off_examples[] = {
-    {"Stop recording commands after you rehearse a migration", "set journal off"},
-};
 
 static int show(int rc, const char *state, struct reply *reply)
 {
@@ -57,9 +46,8 @@ const struct command command_set_journal_on = {
 		   "If the journal is already on, recording continues. If the journal is off, this "
 		   "command deletes the previous journal and starts a new one.\n\n"
 		   "The estate is created if it doesn't exist.",
-    .examples = on_examples,
-    .n_examples = ARRAY_LENGTH(on_examples),
-    .reply = &answer,
+    EXAMPLES({{"Start recording commands before you rehearse a migration", "set journal on"}}),
+    .reply = SETTING_REPLY("journal"),
     .style = ANSWER_FIELDS,
     .needs = NEEDS_ESTATE | MAY_CREATE_ESTATE,
     .run = run_on,
@@ -71,9 +59,8 @@ const struct command command_set_journal_off = {
     .description = "Stops recording commands in the journal. You can still view the journal with "
 		   "'localhsm report' until you start a new one with 'localhsm set journal on'.\n\n"
 		   "The estate is created if it doesn't exist.",
-    .examples = off_examples,
-    .n_examples = ARRAY_LENGTH(off_examples),
-    .reply = &answer,
+    EXAMPLES({{"Stop recording commands after you rehearse a migration", "set journal off"}}),
+    .reply = SETTING_REPLY("journal"),
     .style = ANSWER_FIELDS,
     .needs = NEEDS_ESTATE | MAY_CREATE_ESTATE,
     .run = run_off,

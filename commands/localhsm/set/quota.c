@@ -35,22 +35,10 @@ static const struct option_spec per_cluster_options[] = NUMBER_OPTION(CLUSTER_HS
     "The quota for the number of HSMs in each cluster. The default and maximum value "
     "is " DIGITS_OF(CLUSTER_HSMS_MAX));
 
-static const struct example clusters_examples[] = {
-    {"Allow ten clusters", "set quota-clusters --number 10"},
-};
-static const struct example hsms_examples[] = {
-    {"Allow twelve HSMs", "set quota-hsms --number 12"},
-};
-static const struct example per_cluster_examples[] = {
-    {"Limit each cluster to three HSMs", "set quota-hsms-per-cluster --number 3"},
-};
-
-static const struct reply_node members[] = {
+static const struct reply_node answer = OBJECT_OF({
     {.name = "quota", .type = REPLY_STRING},
     {.name = "number", .type = REPLY_NUMBER},
-};
-
-static const struct reply_node answer = OBJECT_NODE("", members);
+});
 
 static int run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
@@ -90,10 +78,8 @@ const struct command command_set_quota_clusters = {
     .path = "set quota-clusters",
     .summary = "Set the quota for clusters in each Region",
     .description = QUOTA_DESCRIPTION,
-    .options = clusters_options,
-    .n_options = ARRAY_LENGTH(clusters_options),
-    .examples = clusters_examples,
-    .n_examples = ARRAY_LENGTH(clusters_examples),
+    OPTIONS(clusters_options),
+    EXAMPLES({{"Allow ten clusters", "set quota-clusters --number 10"}}),
     .reply = &answer,
     .style = ANSWER_FIELDS,
     .data = "quota-clusters",
@@ -104,10 +90,8 @@ const struct command command_set_quota_hsms = {
     .path = "set quota-hsms",
     .summary = "Set the quota for HSMs in each Region",
     .description = QUOTA_DESCRIPTION,
-    .options = hsms_options,
-    .n_options = ARRAY_LENGTH(hsms_options),
-    .examples = hsms_examples,
-    .n_examples = ARRAY_LENGTH(hsms_examples),
+    OPTIONS(hsms_options),
+    EXAMPLES({{"Allow twelve HSMs", "set quota-hsms --number 12"}}),
     .reply = &answer,
     .style = ANSWER_FIELDS,
     .data = "quota-hsms",
@@ -118,10 +102,8 @@ const struct command command_set_quota_hsms_per_cluster = {
     .path = "set quota-hsms-per-cluster",
     .summary = "Set the quota for HSMs in each cluster",
     .description = QUOTA_DESCRIPTION,
-    .options = per_cluster_options,
-    .n_options = ARRAY_LENGTH(per_cluster_options),
-    .examples = per_cluster_examples,
-    .n_examples = ARRAY_LENGTH(per_cluster_examples),
+    OPTIONS(per_cluster_options),
+    EXAMPLES({{"Limit each cluster to three HSMs", "set quota-hsms-per-cluster --number 3"}}),
     .reply = &answer,
     .style = ANSWER_FIELDS,
     .data = "quota-hsms-per-cluster",

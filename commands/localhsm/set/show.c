@@ -44,12 +44,9 @@ static int run(struct command_context *context, const struct args *args, struct 
 #define SHOW_COMMAND(setting, summary_text)                                                        \
 	{                                                                                          \
 		.path = "set " setting, .summary = (summary_text),                                 \
-		.description = SHOW_DESCRIPTION,                                                   \
-		.examples = &(const struct example){"Show the setting", "set " setting},           \
-		.n_examples = 1,                                                                   \
-		.reply = &(const struct reply_node){"", REPLY_OBJECT, 0,                           \
-		    &(const struct reply_node){setting, REPLY_STRING}, 1},                         \
-		.style = ANSWER_FIELDS, .data = (setting), .run = run                              \
+		.description = SHOW_DESCRIPTION, EXAMPLES({{"Show the setting", "set " setting}}), \
+		.reply = SETTING_REPLY(setting), .style = ANSWER_FIELDS, .data = (setting),        \
+		.run = run                                                                         \
 	}
 
 const struct command command_set_journal = SHOW_COMMAND("journal", "Turn the journal on or off");

@@ -11,6 +11,9 @@ struct host;
 	"If you don't specify a value, the command prints the current setting. If the estate "     \
 	"doesn't exist yet, the command prints the default value."
 
+/* Declares the output of a command that sets or shows one setting. */
+#define SETTING_REPLY(setting) (&(const struct reply_node)OBJECT_OF({{setting, REPLY_STRING}}))
+
 /*
  * Opens the estate without creating it. If the estate doesn't exist, succeeds and leaves
  * host.estate NULL.

@@ -8,6 +8,7 @@
 #include "cli/reply.h"
 #include "commands/common/roles.h"
 #include "commands/localhsm/app.h"
+#include "commands/localhsm/set/show.h"
 #include "localhsm/estate.h"
 
 struct setting_word {
@@ -29,21 +30,10 @@ static int run(struct command_context *context, const struct args *args, struct 
 	return 0;
 }
 
-#define SET_COMMAND(setting, word, example_table, answer)                                          \
-	.examples = (example_table), .n_examples = ARRAY_LENGTH(example_table),                    \
-	.reply = &(answer), .style = ANSWER_FIELDS, .needs = NEEDS_ESTATE | MAY_CREATE_ESTATE,     \
+#define SET_COMMAND(setting, word)                                                                 \
+	.reply = SETTING_REPLY(setting), .style = ANSWER_FIELDS,                                   \
+	.needs = NEEDS_ESTATE | MAY_CREATE_ESTATE,                                                 \
 	.data = &(const struct setting_word){setting, word}, .run = run
-
-static const struct reply_node lag_fields[] = {{.name = "lag", .type = REPLY_STRING}};
-static const struct reply_node lag_answer = OBJECT_NODE("", lag_fields);
-
-static const struct example none_examples[] = {
-    {"Turn the delays off", "set lag none"},
-};
-
-static const struct example realistic_examples[] = {
-    {"Rehearse with realistic delays", "set lag realistic"},
-};
 
 const struct command command_set_lag_none = {
     .path = "set lag none",
@@ -52,7 +42,8 @@ const struct command command_set_lag_none = {
 		   "This setting doesn't speed up operations that are already in progress. To "
 		   "finish them, use 'localhsm clock advance'.\n\n"
 		   "The estate is created if it doesn't exist.",
-    SET_COMMAND("lag", "none", none_examples, lag_answer),
+    EXAMPLES({{"Turn the delays off", "set lag none"}}),
+    SET_COMMAND("lag", "none"),
 };
 
 const struct command command_set_lag_realistic = {
@@ -74,18 +65,8 @@ const struct command command_set_lag_realistic = {
 	"limits PKCS #11 certificate storage to 10 reads and 1 write per second. The 'localhsm up' "
 	"and 'localhsm apply' commands are never delayed.\n\n"
 	"The estate is created if it doesn't exist.",
-    SET_COMMAND("lag", "realistic", realistic_examples, lag_answer),
-};
-
-static const struct reply_node logs_fields[] = {{.name = "logs", .type = REPLY_STRING}};
-static const struct reply_node logs_answer = OBJECT_NODE("", logs_fields);
-
-static const struct example changes_examples[] = {
-    {"Speed up KMS calls and the creation of session keys", "set logs changes"},
-};
-
-static const struct example full_examples[] = {
-    {"Restore the default setting", "set logs full"},
+    EXAMPLES({{"Rehearse with realistic delays", "set lag realistic"}}),
+    SET_COMMAND("lag", "realistic"),
 };
 
 const struct command command_set_logs_changes = {
@@ -101,7 +82,8 @@ const struct command command_set_logs_changes = {
 	"session keys, so that it can create them faster. Other clients can't use the reserved "
 	"capacity, so an HSM may report that it is full before it reaches its key limit.\n\n"
 	"The estate is created if it doesn't exist.",
-    SET_COMMAND("logs", "changes", changes_examples, logs_answer),
+    EXAMPLES({{"Speed up KMS calls and the creation of session keys", "set logs changes"}}),
+    SET_COMMAND("logs", "changes"),
 };
 
 const struct command command_set_logs_full = {
@@ -109,19 +91,8 @@ const struct command command_set_logs_full = {
     .summary = "Log everything that AWS logs (the default)",
     .description = "Resumes logging session key operations and read-only API calls.\n\n"
 		   "The estate is created if it doesn't exist.",
-    SET_COMMAND("logs", "full", full_examples, logs_answer),
-};
-
-static const struct reply_node password_cost_fields[] = {
-    {.name = "password-cost", .type = REPLY_STRING}};
-static const struct reply_node password_cost_answer = OBJECT_NODE("", password_cost_fields);
-
-static const struct example fast_examples[] = {
-    {"Speed up logins in tests", "set password-cost fast"},
-};
-
-static const struct example standard_examples[] = {
-    {"Restore the default setting", "set password-cost standard"},
+    EXAMPLES({{"Restore the default setting", "set logs full"}}),
+    SET_COMMAND("logs", "full"),
 };
 
 const struct command command_set_password_cost_fast = {
@@ -131,7 +102,8 @@ const struct command command_set_password_cost_fast = {
 		   "makes logins faster. Use this setting only for temporary test environments. "
 		   "Existing passwords aren't affected.\n\n"
 		   "The estate is created if it doesn't exist.",
-    SET_COMMAND("password-cost", "fast", fast_examples, password_cost_answer),
+    EXAMPLES({{"Speed up logins in tests", "set password-cost fast"}}),
+    SET_COMMAND("password-cost", "fast"),
 };
 
 const struct command command_set_password_cost_standard = {
@@ -140,20 +112,8 @@ const struct command command_set_password_cost_standard = {
     .description = "Hashes new passwords with scrypt parameters that slow down password guessing "
 		   "(N=2^14, r=8, p=1). Existing passwords aren't affected.\n\n"
 		   "The estate is created if it doesn't exist.",
-    SET_COMMAND("password-cost", "standard", standard_examples, password_cost_answer),
-};
-
-static const struct reply_node sdk3_dialect_fields[] = {
-    {.name = "sdk3-dialect", .type = REPLY_STRING}};
-static const struct reply_node sdk3_dialect_answer = OBJECT_NODE("", sdk3_dialect_fields);
-
-static const struct example early_examples[] = {
-    {"Restore the default setting", "set sdk3-dialect early"},
-};
-
-static const struct example late_examples[] = {
-    {"Support expect(1) scripts that were written for the newer releases of Client SDK 3",
-	"set sdk3-dialect late"},
+    EXAMPLES({{"Restore the default setting", "set password-cost standard"}}),
+    SET_COMMAND("password-cost", "standard"),
 };
 
 const struct command command_set_sdk3_dialect_early = {
@@ -163,7 +123,8 @@ const struct command command_set_sdk3_dialect_early = {
 		   "examples in the AWS CloudHSM User Guide, such as 'Cluster Error Status'. "
 		   "Sessions that are already open aren't affected.\n\n"
 		   "The estate is created if it doesn't exist.",
-    SET_COMMAND("sdk3-dialect", "early", early_examples, sdk3_dialect_answer),
+    EXAMPLES({{"Restore the default setting", "set sdk3-dialect early"}}),
+    SET_COMMAND("sdk3-dialect", "early"),
 };
 
 const struct command command_set_sdk3_dialect_late = {
@@ -175,19 +136,11 @@ const struct command command_set_sdk3_dialect_late = {
 		   "scripts that use expect(1) depend on this behavior. Sessions that are already "
 		   "open aren't affected.\n\n"
 		   "The estate is created if it doesn't exist.",
-    SET_COMMAND("sdk3-dialect", "late", late_examples, sdk3_dialect_answer),
-};
-
-static const struct reply_node strict_fields[] = {{.name = "strict", .type = REPLY_STRING}};
-static const struct reply_node strict_answer = OBJECT_NODE("", strict_fields);
-
-static const struct example on_examples[] = {
-    {"Turn on strict mode, so that localhsm rejects requests that AWS might reject",
-	"set strict on"},
-};
-
-static const struct example off_examples[] = {
-    {"Restore the default setting", "set strict off"},
+    EXAMPLES({
+	{"Support expect(1) scripts that were written for the newer releases of Client SDK 3",
+	    "set sdk3-dialect late"},
+    }),
+    SET_COMMAND("sdk3-dialect", "late"),
 };
 
 const struct command command_set_strict_on = {
@@ -201,7 +154,11 @@ const struct command command_set_strict_on = {
 		   "single HSM, so they omit any users or keys that are missing from that HSM. For "
 		   "everything that strict mode changes, see localhsm-fidelity(7).\n\n"
 		   "The estate is created if it doesn't exist.",
-    SET_COMMAND("strict", "on", on_examples, strict_answer),
+    EXAMPLES({
+	{"Turn on strict mode, so that localhsm rejects requests that AWS might reject",
+	    "set strict on"},
+    }),
+    SET_COMMAND("strict", "on"),
 };
 
 const struct command command_set_strict_off = {
@@ -211,5 +168,6 @@ const struct command command_set_strict_off = {
 		   "or might reject. Each such request is noted in the client log and in the "
 		   "output of 'localhsm report'.\n\n"
 		   "The estate is created if it doesn't exist.",
-    SET_COMMAND("strict", "off", off_examples, strict_answer),
+    EXAMPLES({{"Restore the default setting", "set strict off"}}),
+    SET_COMMAND("strict", "off"),
 };

@@ -44,7 +44,7 @@ const struct command cmu_get_attribute = {
     .summary = "Reads an attribute from an object",
     .description = "Shows the value of a key attribute on each HSM. You must own the key, or the "
 		   "key must be shared with you. To show all attributes, specify attribute 512.",
-    CMU_OPTIONS(get_options),
+    OPTIONS(get_options),
     .roles = BY_CRYPTO_USER,
     .data = CMU_STEP(get_attribute),
     .run = run_get,
@@ -122,7 +122,7 @@ const struct command cmu_set_attribute = {
 	"Changes an attribute of a key. The key's owner can set attributes 3, 260 to 264, 266, "
 	"268, 370, and 528. Only a crypto officer (CO) can set attribute 134 (OBJ_ATTR_TRUSTED). "
 	"Setting the wrap template or the unwrap template isn't simulated.",
-    CMU_OPTIONS(set_options),
+    OPTIONS(set_options),
     .roles = BY_ADMIN | BY_CRYPTO_USER,
     .data = CMU_STEP(set_attribute, .prints_success = true),
     .run = run_set,

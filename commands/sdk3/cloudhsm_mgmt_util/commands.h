@@ -7,7 +7,6 @@
 #define CMU_ENTRY(name, explanation, line)                                                         \
 	.path = (name), .style = ANSWER_LINES,                                                     \
 	.examples = &(const struct example){explanation, line}, .n_examples = 1
-#define CMU_OPTIONS(table) .options = (table), .n_options = ARRAY_LENGTH(table)
 
 #define CMU_OPTIONAL(kind, name, text)                                                             \
 	.type = (kind), .metavar = (name), .help = (text), .flags = OPTION_POSITIONAL

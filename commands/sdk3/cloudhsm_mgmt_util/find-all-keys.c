@@ -160,7 +160,7 @@ const struct command cmu_find_all_keys = {
 	"specify user ID 0.\n\n"
 	"Use the key hash to check whether HSMs are in sync. HSMs have the same hash if they have "
 	"the same users, key owners, and key sharing. No hash is printed if the user has no keys.",
-    CMU_OPTIONS(options),
+    OPTIONS(options),
     .roles = BY_ADMIN,
     .data = CMU_STEP(find, .prints_success = true),
     .run = run,

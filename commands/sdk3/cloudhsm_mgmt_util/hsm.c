@@ -87,7 +87,7 @@ const struct command cmu_get_cert = {
     .summary = "Gets a certificate of an HSM",
     .description = "Writes one of the HSM's certificates to a PEM file. You must first select an "
 		   "HSM with the 'server' command.",
-    CMU_OPTIONS(cert_options),
+    OPTIONS(cert_options),
     .needs = CMU_SERVER_MODE,
     .roles = CMU_ANY_LOGIN,
     .data = CMU_STEP(get_cert),

@@ -151,7 +151,7 @@ const struct command cmu_login = {
 	"then waits for you to sign the digests. Decode each digest from base64, and sign it with "
 	"'openssl pkeyutl -sign -pkeyopt digest:sha256'. Put each base64-encoded signature in the "
 	"Signature field, and then enter the path of the file.",
-    CMU_OPTIONS(options),
+    OPTIONS(options),
     .data = CMU_STEP(log_in, .prints_success = true, .skips_faults = true),
     .run = run_login,
 };
@@ -263,7 +263,7 @@ const struct command cmu_create_user = {
 		   "To require two-factor authentication for a new CO, specify -2fa. Sign the "
 		   "digests in the file as described for loginHSM. Also put the CO's RSA-2048 "
 		   "public key, in PEM format, in the file's PublicKey field.",
-    CMU_OPTIONS(options),
+    OPTIONS(options),
     .roles = BY_ADMIN,
     .data = CMU_STEP(create, .recovery = CMU_RETRY_IGNORE_ABORT, .is_recovery_known = true,
 	.action = "creating user"),
@@ -292,7 +292,7 @@ const struct command cmu_change_password = {
 	"To add or replace a CO's key for two-factor authentication, specify -2fa as described for "
 	"createUser. If you omit -2fa for a CO who uses two-factor authentication, it is turned "
 	"off. The CO's registered quorum key is then also removed.",
-    CMU_OPTIONS(options),
+    OPTIONS(options),
     .roles = CMU_ANY_LOGIN,
     .data = CMU_STEP(change, .recovery = CMU_RETRY_IGNORE_ABORT),
     .run = run_change,

@@ -45,7 +45,7 @@ const struct command cmu_register_key = {
 		   "use for quorum approvals. To prove that you have the private key, sign the "
 		   "token file with 'openssl dgst -sha256 -sign'. If the CO uses two-factor "
 		   "authentication, register the key with changePswd instead.",
-    CMU_OPTIONS(register_options),
+    OPTIONS(register_options),
     .roles = BY_ADMIN,
     .data = CMU_STEP(register_key, .prints_success = true),
     .run = run_register,
@@ -90,7 +90,7 @@ const struct command cmu_set_m_value = {
 	"change service 3 a second time, you must set service 4 to at least the same value.\n\n"
 	"Keep at least one more CO than the quorum requires. If too few COs remain, you "
 	"permanently lose the ability to manage users.",
-    CMU_OPTIONS(set_options),
+    OPTIONS(set_options),
     .roles = BY_ADMIN,
     .data = CMU_STEP(set_value, .recovery = CMU_RETRY_IGNORE_ABORT),
     .run = run_set,
@@ -113,7 +113,7 @@ const struct command cmu_get_m_value = {
     .summary = "Gets the M value of a service",
     .description = "Shows the number of crypto officers (COs) who must approve a service's "
 		   "operations on each HSM. A value of 1 means that no quorum is required.",
-    CMU_OPTIONS(get_options),
+    OPTIONS(get_options),
     .roles = BY_ADMIN,
     .data = CMU_STEP(get_value),
     .run = cmu_run,

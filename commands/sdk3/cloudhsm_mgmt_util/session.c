@@ -73,7 +73,7 @@ static const struct option_spec start_options[] = {
 
 const struct command cmu_start = {
     .path = "",
-    CMU_OPTIONS(start_options),
+    OPTIONS(start_options),
     .style = ANSWER_LINES,
     .flags = COMMAND_REPL,
     .run = run_start,
@@ -127,7 +127,7 @@ const struct command cmu_server = {
 	"Enters server mode, in which commands run on only one HSM until you enter 'exit'. Your "
 	"changes aren't applied to the other HSMs, and the tool doesn't warn you about that. The "
 	"getCert, syncKey, and syncUser commands require server mode.",
-    CMU_OPTIONS(server_options),
+    OPTIONS(server_options),
     .roles = CMU_ANY_LOGIN,
     .run = run_server,
 };
@@ -193,7 +193,7 @@ const struct command cmu_info = {
     CMU_ENTRY("info", "Show the first server", "info server 0"),
     .summary = "Gets the information of a server",
     .description = "Shows an HSM's address and ID, and the user who is logged in to it.",
-    CMU_OPTIONS(info_options),
+    OPTIONS(info_options),
     .run = run_info,
 };
 

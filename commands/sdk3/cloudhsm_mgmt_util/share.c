@@ -41,7 +41,7 @@ const struct command cmu_get_key_info = {
     .summary = "Gets the users of a key",
     .description = "Shows the user IDs of a key's owner and of the users that the key is shared "
 		   "with. Also shows the key's quorum value.",
-    CMU_OPTIONS(info_options),
+    OPTIONS(info_options),
     .roles = BY_CRYPTO_USER,
     .data = CMU_STEP(get_info),
     .run = run_info,
@@ -85,7 +85,7 @@ const struct command cmu_share_key = {
 		   "The other user can use the key, but can't delete, export, share, or modify it. "
 		   "Each HSM looks up the user ID in its own user list. If the key requires quorum "
 		   "approval, first get a token approved in key_mgmt_util.",
-    CMU_OPTIONS(share_options),
+    OPTIONS(share_options),
     .roles = BY_CRYPTO_USER,
     .data = CMU_STEP(share, .prints_success = true),
     .run = run_share,

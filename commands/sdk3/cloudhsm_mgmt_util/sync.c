@@ -55,7 +55,7 @@ const struct command cmu_sync_key = {
 	"in a cloned cluster, and you must be logged in to both HSMs. A crypto officer (CO) can "
 	"copy any key, but a crypto user (CU) can copy only their own keys. The destination "
 	"cluster later synchronizes the key to its other HSMs.",
-    CMU_OPTIONS(key_options),
+    OPTIONS(key_options),
     .needs = CMU_SERVER_MODE,
     .roles = BY_ADMIN | BY_CRYPTO_USER,
     .data = CMU_STEP(sync_key),
@@ -87,7 +87,7 @@ const struct command cmu_sync_user = {
 		   "key. First select the source HSM with the 'server' command. The destination "
 		   "HSM must be in the same cluster or in a cloned cluster. Repeat the command for "
 		   "each destination HSM, because clusters don't synchronize users automatically.",
-    CMU_OPTIONS(user_options),
+    OPTIONS(user_options),
     .needs = CMU_SERVER_MODE,
     .roles = BY_ADMIN,
     .data = CMU_STEP(sync_user),

@@ -60,7 +60,7 @@ const struct command cmu_get_token = {
 	"Gets a quorum token from each HSM for the logged-in crypto officer (CO). The tokens are "
 	"written to one file, which the approvers sign. A token remains usable after the session "
 	"ends. It authorizes one operation by the CO who requested it.",
-    CMU_OPTIONS(get_options),
+    OPTIONS(get_options),
     .roles = BY_ADMIN,
     .data = CMU_STEP(get_token),
     .run = run_get,
@@ -97,7 +97,7 @@ const struct command cmu_approve_token = {
     .summary = "Approves an MxN service",
     .description = "Submits the approvers' signatures for a quorum token to each "
 		   "HSM.\n\n" SDK3_APPROVAL_FORMAT,
-    CMU_OPTIONS(approve_options),
+    OPTIONS(approve_options),
     .roles = BY_ADMIN,
     .data = CMU_STEP(approve, .prints_success = true),
     .run = run_approve,
@@ -147,7 +147,7 @@ const struct command cmu_delete_token = {
     .summary = "Deletes tokens",
     .description =
 	"Deletes one of your quorum tokens. If you omit the token ID, deletes all of your tokens.",
-    CMU_OPTIONS(delete_options),
+    OPTIONS(delete_options),
     .roles = BY_ADMIN,
     .data = CMU_STEP(delete_token, .prints_success = true),
     .run = cmu_run,

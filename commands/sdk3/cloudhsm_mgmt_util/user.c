@@ -50,7 +50,7 @@ const struct command cmu_delete_user = {
     .summary = "Deletes a user",
     .description = "Deletes a user from each HSM without asking for confirmation. You can't delete "
 		   "a user who owns keys or is logged in.",
-    CMU_OPTIONS(delete_options),
+    OPTIONS(delete_options),
     .roles = BY_ADMIN,
     .data = CMU_STEP(delete_user, .prints_success = true, .recovery = CMU_RETRY_ROLLBACK_IGNORE,
 	.is_recovery_known = true),

@@ -61,8 +61,6 @@ static const struct option_spec options[] = {
 	.help = "The certificate for --ssl" NO_SSL},
 };
 
-static const struct example examples[] = {{"Use the HSM that has this address", "-a 10.0.1.4"}};
-
 static const char *given_address(const struct args *args)
 {
 	return args_text(args, args_has(args, OPT_CMU) ? OPT_CMU : OPT_ADDRESS);
@@ -252,10 +250,8 @@ const struct command configure_command = {
 	"localhsm has no client daemon, so you don't have to restart one. On AWS, 'configure -a "
 	"<IP>' adds only one HSM to the cloudhsm_mgmt_util configuration, so you must run "
 	"'configure -m' afterward.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS(options),
+    EXAMPLES({{"Use the HSM that has this address", "-a 10.0.1.4"}}),
     .style = ANSWER_LINES,
     .check = check,
     .run = run,

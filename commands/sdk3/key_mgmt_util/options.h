@@ -5,7 +5,6 @@
 #include "commands/sdk3/key_mgmt_util/app.h"
 
 /* clang-format off */
-#define OPTIONS(table) .options = (table), .n_options = ARRAY_LENGTH(table)
 #define EXAMPLE(explanation, line) \
 	.examples = &(const struct example){explanation, line}, .n_examples = 1, .style = ANSWER_LINES
 

@@ -5,6 +5,7 @@ sources = files(
   'certificate-storage.c',
   'find.c',
   'find-key.c',
+  'json.c',
   'kms.c',
   'kms-call.c',
   'kms-key.c',

@@ -1,6 +1,7 @@
 # Creates twins, and stores the real values that they were built from.
 
 sources = files(
+  'json.c',
   'page.c',
   'password.c',
   'facts/facts.c',
