@@ -236,11 +236,11 @@ static void write_lines(const struct bytes *lines)
 	progress_resume();
 }
 
-static void say(const struct command_context *context, const char *kind, const char *text)
+void context_say(struct command_context *context, const char *prefix, const char *text)
 {
 	struct bytes line = BYTES_INIT;
 
-	append_said(context, kind, text, &line);
+	append_said(context, prefix, text, &line);
 	bytes_append_char(&line, '\n');
 	write_lines(&line);
 	bytes_done(&line);
@@ -255,12 +255,7 @@ int context_print(struct command_context *context UNUSED, const char *text, stru
 
 void context_warn(struct command_context *context, const char *text)
 {
-	say(context, "Warning", text);
-}
-
-void context_say(struct command_context *context, const char *prefix, const char *text)
-{
-	say(context, prefix, text);
+	context_say(context, "Warning", text);
 }
 
 void context_set_status(struct command_context *context, int status)
@@ -276,7 +271,7 @@ void context_explain(struct command_context *context, const char *text)
 void context_hint(struct command_context *context, const char *text)
 {
 	if (*text != '\0' && isatty(STDERR_FILENO))
-		say(context, "Hint", text);
+		context_say(context, "Hint", text);
 }
 
 void context_advise(struct command_context *context, const struct error *err)

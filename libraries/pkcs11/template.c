@@ -2,7 +2,6 @@
 #include "libraries/pkcs11/template.h"
 
 #include "base/bytes.h"
-#include "libraries/pkcs11/attribute.h"
 
 #include <string.h>
 

@@ -2,7 +2,6 @@
 #include "base/quoted.h"
 
 #include "base/bytes.h"
-#include "base/utf8.h"
 
 #include <stdarg.h>
 #include <stdint.h>

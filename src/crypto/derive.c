@@ -4,8 +4,6 @@
 #include "base/error.h"
 #include "crypto/private.h"
 #include "crypto/use.h"
-#include "localhsm/derive.h"
-#include "localhsm/key-numbers.h"
 
 #include <openssl/core_names.h>
 #include <openssl/kdf.h>

@@ -7,7 +7,6 @@
  */
 #include "crypto/crypto.h"
 
-#include "base/secret.h"
 #include "crypto/private.h"
 
 #include <openssl/crypto.h>

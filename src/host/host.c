@@ -8,7 +8,6 @@
 #include "base/error.h"
 #include "base/guess.h"
 #include "base/hints.h"
-#include "localhsm/client.h"
 #include "localhsm/config-hints.h"
 #include "localhsm/config-sdk3.h"
 #include "localhsm/config.h"

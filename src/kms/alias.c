@@ -4,7 +4,6 @@
  */
 #include "kms/kms.h"
 
-#include "base/error.h"
 #include "base/validation.h"
 #include "store/rows/kms.h"
 #include "store/account.h"

@@ -4,7 +4,6 @@
  */
 #include "kms/kms.h"
 
-#include "base/error.h"
 #include "store/rows/estate.h"
 #include "store/rows/kms.h"
 

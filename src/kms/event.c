@@ -4,9 +4,7 @@
  */
 #include "kms/kms.h"
 
-#include "base/error.h"
 #include "base/ports.h"
-#include "base/time.h"
 #include "store/rows/estate.h"
 
 int kms_record_event(struct store *store, const char *name, const struct kms_key *key,

@@ -1,7 +1,6 @@
 /* Finds a KMS key by its ID, ARN, or alias. */
 #include "kms/kms.h"
 
-#include "base/error.h"
 #include "store/account.h"
 
 #include <stdio.h>

@@ -11,7 +11,6 @@
  */
 #include "kms/kms.h"
 
-#include "base/error.h"
 #include "base/ports.h"
 #include "store/rows/kms.h"
 

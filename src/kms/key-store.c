@@ -1,7 +1,6 @@
 /* Reads and writes the database rows of custom key stores. */
 #include "kms/kms.h"
 
-#include "base/error.h"
 #include "store/rows/kms.h"
 
 #include <stdio.h>

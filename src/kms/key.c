@@ -1,7 +1,6 @@
 /* Reads and writes the database rows of KMS keys. */
 #include "kms/kms.h"
 
-#include "base/error.h"
 #include "store/rows/kms.h"
 #include "store/account.h"
 

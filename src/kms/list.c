@@ -1,7 +1,6 @@
 /* Decodes the rows that match a query into an array of structs. */
 #include "kms/kms.h"
 
-#include "base/error.h"
 #include "store/rows/kms.h"
 
 #include <stdlib.h>

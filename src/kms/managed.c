@@ -5,7 +5,6 @@
  */
 #include "kms/kms.h"
 
-#include "base/error.h"
 #include "store/account.h"
 
 #include <stdio.h>

@@ -1,7 +1,6 @@
 /* Stores the key material of KMS keys in encrypted form. */
 #include "kms/kms.h"
 
-#include "base/error.h"
 #include "base/ports.h"
 #include "store/rows/kms.h"
 #include "crypto/crypto.h"

@@ -5,7 +5,6 @@
  */
 #include "kms/kms.h"
 
-#include "base/error.h"
 #include "base/guess.h"
 #include "base/ports.h"
 

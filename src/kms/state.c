@@ -1,8 +1,6 @@
 /* Checks whether a KMS key's state, usage, and origin allow an operation. */
 #include "kms/kms.h"
 
-#include "base/error.h"
-
 int kms_check_key_store(struct store *store, struct kms_key *key, struct error *err)
 {
 	struct key_store row;

@@ -1,7 +1,6 @@
 /* Stores the tags and policies of KMS keys, in the same tables that clusters and backups use. */
 #include "kms/kms.h"
 
-#include "base/error.h"
 #include "localhsm/resource.h"
 #include "store/rows/estate.h"
 

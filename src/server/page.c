@@ -2,7 +2,6 @@
 #include "server/private.h"
 
 #include "base/error.h"
-#include "lab/status-page.h"
 #include "localhsm/config.h"
 #include "localhsm/host.h"
 #include "server/mhd.h"

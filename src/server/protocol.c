@@ -4,7 +4,6 @@
  */
 #include "server/private.h"
 
-#include "base/array.h"
 #include "base/text.h"
 #include "json/json.h"
 #include "json/writer.h"

@@ -4,7 +4,6 @@
  */
 #include "server/signature.h"
 
-#include "base/error.h"
 #include "base/secret.h"
 #include "base/sentence.h"
 #include "base/time.h"

@@ -4,8 +4,6 @@
  */
 #include "store/schema.h"
 
-#include <stddef.h>
-
 const struct schema_table schema_tables[SCHEMA_TABLES + 1] = {
     {"setting", "name TEXT PRIMARY KEY, value TEXT NOT NULL, mac BLOB NOT NULL"},
     {"subnet", "subnet_id TEXT PRIMARY KEY, zone TEXT NOT NULL, cidr TEXT NOT NULL"},

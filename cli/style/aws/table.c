@@ -9,7 +9,6 @@
 #include "cli/style/aws/boxes.h"
 
 #include <math.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 

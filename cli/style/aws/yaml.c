@@ -9,7 +9,6 @@
 #include "json/json.h"
 
 #include <regex.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -3,7 +3,6 @@
 
 #include "base/names.h"
 #include "base/text.h"
-#include "localhsm/application-risk.h"
 
 #include <string.h>
 

@@ -2,7 +2,6 @@
 #include "api/kms/private.h"
 
 #include "base/error.h"
-#include "base/text.h"
 #include "localhsm/estate.h"
 
 int kms_find_key(struct estate *estate, const char *name, enum kms_names names, struct kms_key *key,

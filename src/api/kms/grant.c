@@ -6,7 +6,6 @@
 
 #include "base/error.h"
 #include "base/leniency.h"
-#include "base/text.h"
 #include "json/json.h"
 #include "localhsm/estate.h"
 

@@ -5,7 +5,6 @@
 #include "localhsm/key-search.h"
 #include "partition/key/conditions.h"
 
-#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -6,7 +6,6 @@
 #include <limits.h>
 #include <openssl/asn1.h>
 #include <openssl/x509.h>
-#include <stdbool.h>
 #include <string.h>
 
 #define CHILDREN_MAX 10 /* an RSA private key has nine elements and an optional tenth */

@@ -2,7 +2,6 @@
 #include "estate/private.h"
 
 #include "kms/kms.h"
-#include "localhsm/estate.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -6,9 +6,7 @@
 #include "estate/private.h"
 
 #include "base/array.h"
-#include "base/bytes.h"
 #include "base/error.h"
-#include "base/secret.h"
 #include "crypto/crypto.h"
 #include "localhsm/kept-key.h"
 #include "localhsm/snapshot.h"

@@ -22,7 +22,7 @@
 void lab_report_done(struct lab_report *report)
 {
 	pool_done(&report->pool);
-	*report = (struct lab_report)LAB_REPORT_INIT;
+	*report = (struct lab_report){0};
 }
 
 static size_t count_items(const struct lab_plan *plan)

@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/names.h"
-#include "base/sentence.h"
 
 #include <inttypes.h>
 #include <stdarg.h>

@@ -1,7 +1,6 @@
 /* Collects findings, and builds repair commands that users can paste into a shell. */
 #include "lab/doctor/findings.h"
 
-#include "base/error.h"
 #include "base/files.h"
 #include "base/quoted.h"
 #include "base/text.h"

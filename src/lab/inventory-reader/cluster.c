@@ -5,8 +5,6 @@
 #include "json/json.h"
 #include "localhsm/cluster-name.h"
 
-#include <stdlib.h>
-
 #define LISTED_MAX 12
 
 /* Fields that a cluster description should have, and the message for each missing field. */

@@ -1,7 +1,6 @@
 /* Writes a cluster's CA certificate file, and adds the cluster to the client configuration. */
 #include "lab/up/private.h"
 
-#include "base/bytes.h"
 #include "base/error.h"
 #include "base/files.h"
 #include "base/quoted.h"

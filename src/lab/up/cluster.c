@@ -8,7 +8,6 @@
  */
 #include "lab/up/private.h"
 
-#include "base/bytes.h"
 #include "base/error.h"
 #include "base/files.h"
 #include "base/ports.h"

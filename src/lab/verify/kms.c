@@ -1,7 +1,6 @@
 /* Verifies a migration to AWS KMS by finding each planned key in kms-keys.json. */
 #include "lab/verify/private.h"
 
-#include "base/array.h"
 #include "json/json.h"
 
 #include <stdlib.h>

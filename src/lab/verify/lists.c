@@ -1,7 +1,6 @@
 /* Reads the inventory that the 'collect' script saved, and reports missing or outdated data. */
 #include "lab/verify/private.h"
 
-#include "base/array.h"
 #include "base/error.h"
 #include "base/files.h"
 #include "base/time.h"

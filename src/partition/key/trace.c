@@ -94,7 +94,11 @@ void key_trace_write(const struct key_trace *trace, struct bytes *out)
 		bytes_append_text_blob(out, texts[i]);
 }
 
-char *trace_read_text(struct bytes_reader *reader)
+/*
+ * Reads the next length-prefixed field as a string, which the caller must free. Returns NULL after
+ * a read error, or if memory runs out.
+ */
+static char *trace_read_text(struct bytes_reader *reader)
 {
 	size_t len = 0;
 	const unsigned char *text = bytes_read_blob(reader, &len);

@@ -69,11 +69,6 @@ void key_trace_write(const struct key_trace *trace, struct bytes *out);
  */
 MUST_CHECK int key_trace_read(
     struct bytes_reader *reader, struct key_trace *trace, struct error *err);
-/*
- * Reads the next length-prefixed field as a string, which the caller must free. Returns NULL after
- * a read error, or if memory runs out.
- */
-char *trace_read_text(struct bytes_reader *reader);
 
 /*
  * These two functions record an event in the life of a key, such as its creation or export. They

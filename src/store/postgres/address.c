@@ -7,7 +7,6 @@
 #include "base/redact.h"
 
 #include <stdio.h>
-#include <string.h>
 
 PQconninfoOption *pg_option(PQconninfoOption *options, const char *keyword)
 {

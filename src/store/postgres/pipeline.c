@@ -5,7 +5,6 @@
 
 #include <endian.h>
 #include <stdlib.h>
-#include <string.h>
 
 /*
  * Number of queue entries to keep free, so that one more statement (up to two entries) and a

@@ -7,7 +7,6 @@
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 /* An SQL token: a word, a string literal, a parameter, or any other single character. */
 struct token {

@@ -3,8 +3,6 @@
 
 #include "base/names.h"
 
-#include <string.h>
-
 /*
  * How long each request for the write lock waits, in milliseconds. A writer repeats its request
  * after each timeout. The short timeout removes a suspended process from the server's lock queue.

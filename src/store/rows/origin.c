@@ -4,8 +4,6 @@
  */
 #include "store/rows/origin.h"
 
-#include "store/store.h"
-
 #include <inttypes.h>
 #include <stdio.h>
 

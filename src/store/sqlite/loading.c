@@ -7,7 +7,6 @@
 #include "store/db-file.h"
 #include "store/sqlite/private.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -21,7 +21,7 @@ void twin_materials_done(struct twin_materials *materials)
 		free(materials->items[i].failure);
 	}
 	free(materials->items);
-	*materials = (struct twin_materials)TWIN_MATERIALS_INIT;
+	*materials = (struct twin_materials){0};
 }
 
 static struct key_spec spec_of(const struct key_view *view)

@@ -20,10 +20,6 @@ struct twin_materials {
 	} * items;
 	size_t count;
 };
-#define TWIN_MATERIALS_INIT                                                                        \
-	{                                                                                          \
-		NULL, 0                                                                            \
-	}
 void twin_materials_done(struct twin_materials *materials);
 
 /*
