@@ -125,6 +125,14 @@ static void put_heading(struct page *page, const struct difference *difference)
 	page_end_block(page, PAGE_SUBHEADING);
 }
 
+static const char *runner_of(const struct later_fix *step)
+{
+	if (step->fix == FIX_USER_REPLICATE || step->fix == FIX_KEY_REPLICATE)
+		return "an admin of both clusters, with DESTINATION_CLOUDHSM_ROLE and "
+		       "DESTINATION_CLOUDHSM_PIN also set";
+	return step->owner ? step->owner : "an admin";
+}
+
 /* Writes one command, and the user who runs it unless that user ran the previous command. */
 static void put_command(struct page *page, const struct difference *difference,
     const struct later_fix *step, const struct later_fix *previous,
@@ -132,8 +140,8 @@ static void put_command(struct page *page, const struct difference *difference,
 {
 	struct bytes command = BYTES_INIT;
 
-	if (!previous || !step->owner != !previous->owner)
-		put_fact(page, "Run as", step->owner ? step->owner : "an admin");
+	if (!previous || strcmp(runner_of(step), runner_of(previous)) != 0)
+		put_fact(page, "Run as", runner_of(step));
 	bytes_append_text(&command, "cloudhsm-cli");
 	compare_later_line(difference, step, request, &command);
 	page_quote_command(page, bytes_text(&command));

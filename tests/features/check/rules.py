@@ -411,7 +411,8 @@ class Rules(Case):
 
     def test_half_deleted_user_stays_while_a_key_needs_the_approval(self):
         self.on("three")
-        self.do("alice", f"{AES} managed --share-crypto-users bob --manage-key-quorum-value 2 --use-key-quorum-value 1")
+        self.do("alice", f"{AES} managed --share-crypto-users bob carol --manage-key-quorum-value 3 "
+                         "--use-key-quorum-value 2")
         with Away(self.estate, *hsms(self.estate)[1:]):
             self.do("admin", "user delete --username bob --role crypto-user")
         self.waits("inconsistent-user", "warning", "bob", says="(managed) can't be met without")
