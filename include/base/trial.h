@@ -66,8 +66,8 @@ static inline const char *trial_fault_name(enum trial_fault fault)
 #define TRIAL_CHANGES "changes"
 /*
  * Name of the file that logs how the command's calls ended. Each line has these tab-separated
- * fields: an enum trial_event, the process ID, the thread ID, the Unix session ID, the program
- * name, and the event's text.
+ * fields: an enum trial_event, the process ID, the thread ID, the program name, and the event's
+ * text. Since 0.7.0, a space and the Unix session ID follow the thread ID.
  */
 #define TRIAL_EVENTS "events"
 /*
@@ -137,6 +137,7 @@ enum trial_library {
 	USES_LIBP11,
 	USES_PYKCS11,
 	USES_SUNPKCS11,
+	USES_OLD_LIBRARY, /* A library from 0.6.0, which doesn't say which one it is. */
 	TRIAL_LIBRARIES
 };
 

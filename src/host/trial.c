@@ -111,7 +111,7 @@ static void record_event(enum trial_event event, const char *text)
 {
 	char fields[FIELDS_SIZE];
 
-	(void)snprintf(fields, sizeof(fields), "%c\t%ld\t%ld\t%ld", event, (long)getpid(),
+	(void)snprintf(fields, sizeof(fields), "%c\t%ld\t%ld %ld", event, (long)getpid(),
 	    (long)gettid(), (long)getsid(0));
 	append_line(TRIAL_EVENTS, fields, text);
 }

@@ -13,19 +13,25 @@
 
 #define ERRORS_SHOWN 2
 
-enum event_column { TYPE, PROCESS, THREAD, SESSION, PROGRAM, TEXT, COLUMNS };
+enum event_column { TYPE, PROCESS, THREAD, PROGRAM, TEXT, COLUMNS };
 
 static void visit_line(char *line, event_fn *visit, void *context)
 {
-	char *columns[COLUMNS];
+	char *columns[COLUMNS], *session;
+	struct event event;
 
 	for (enum event_column column = TYPE; column < COLUMNS; column++)
 		columns[column] = strsep(&line, "\t\n");
-	if (columns[TEXT])
-		visit(context,
-		    &(struct event){(enum trial_event)columns[TYPE][0],
-			strtol(columns[PROCESS], NULL, 10), strtol(columns[THREAD], NULL, 10),
-			strtol(columns[SESSION], NULL, 10), columns[PROGRAM], columns[TEXT]});
+	if (!columns[TEXT])
+		return;
+	event = (struct event){.type = (enum trial_event)columns[TYPE][0],
+	    .process = strtol(columns[PROCESS], NULL, 10),
+	    .thread = strtol(columns[THREAD], &session, 10),
+	    .program = columns[PROGRAM],
+	    .text = columns[TEXT]};
+	event.is_old = *session == '\0';
+	event.session = strtol(session, NULL, 10);
+	visit(context, &event);
 }
 
 int events_read(const char *path, long *offset, event_fn *visit, void *context, struct error *err)

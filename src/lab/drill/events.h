@@ -8,7 +8,11 @@ struct event {
 	enum trial_event type;
 	long process, thread, session;
 	const char *program, *text; /* These strings are valid only during the visit. */
+	bool is_old; /* True if a library from 0.6.0 wrote the event, which then has no session. */
 };
+#define OLD_LIBRARY_NOTICE                                                                         \
+	"A process loaded a CloudHSM library from an earlier release of localhsm, which lacks "    \
+	"the newer checks. To find an old JAR file in Maven's cache, run 'localhsm doctor'"
 
 typedef void event_fn(void *context, const struct event *event);
 /*

@@ -88,6 +88,13 @@ class ApplicationTest(DrillCase):
                          self.outcomes(KEEPS_ITS_KEY + "; sys.exit(not all(results))", [OUTAGE]))
         self.assertEqual([(False, 9)], self.recoveries)
 
+    def test_library_from_the_previous_release_is_reported(self):
+        result = self.run_application(r'''
+            with open(os.environ["LOCALHSM_TRIAL"] + "events", "a") as log:
+                log.write("+\t1\t1\tjava\tsign\n")''', "--only", "login:1:throttled")
+        self.assertEqual(0, result.status, result)
+        self.assertIn("from an earlier release", result.stderr)
+
     def test_calls_that_also_fail_in_the_baseline_are_not_counted(self):
         self.assertEqual((0, ("recovered", None, 2)), self.outcomes(
             "result = works(key); [works(12345) for _ in range(5)]; sys.exit(not result)", [THROTTLING]))

@@ -3,6 +3,7 @@
 
 #include "base/attributes.h"
 #include "base/text.h"
+#include "lab/drill/events.h"
 
 #include <string.h>
 
@@ -78,6 +79,7 @@ static const struct {
 	const char *sentence, *example;
 } libraries[TRIAL_LIBRARIES] = {
     [USES_NO_LIBRARY] = {"", ""},
+    [USES_OLD_LIBRARY] = {OLD_LIBRARY_NOTICE ".", ""},
     [USES_JCE] = {"The JCE provider logs in again by itself.", RETRY_IN_JAVA},
     [USES_OPENSSL] = {"The CloudHSM OpenSSL provider and engine log in again by themselves.", ""},
     [USES_PKCS11] = {RECONNECT_IN_PKCS11, ""},
