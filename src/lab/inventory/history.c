@@ -66,16 +66,8 @@ static int by_key_then_age(const void *a, const void *b)
 static int read_changes(
     const struct inventory *cluster, uint64_t opcodes, struct changes *changes, struct error *err)
 {
-	size_t count = 0;
-	int rc =
-	    store_audit_latest(cluster->store, opcodes, INT32_MAX, &changes->rows, &count, err);
-
-	for (size_t i = 0; rc == 0 && i < count; i++) {
-		if (changes->rows[i].response == AUDIT_SUCCESS &&
-		    strcmp(changes->rows[i].cluster_id, cluster->cluster_id) == 0)
-			changes->rows[changes->count++] = changes->rows[i];
-	}
-	return rc;
+	return store_audit_changes(
+	    cluster->store, cluster->cluster_id, opcodes, &changes->rows, &changes->count, err);
 }
 
 static uint64_t hsm_of(const struct inventory *cluster, const struct audit_row *row)

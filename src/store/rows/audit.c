@@ -344,6 +344,27 @@ int store_audit_latest(struct store *store, uint64_t opcodes, size_t most, struc
 	return rc;
 }
 
+int store_audit_changes(struct store *store, const char *cluster_id, uint64_t opcodes,
+    struct audit_row **rows, size_t *count, struct error *err)
+{
+	static const struct sql_reader reader = {sizeof(struct audit_row), read_row, NULL};
+	struct sql_items streams = {NULL, 0};
+	struct db_rows *s = NULL;
+	int rc = list_streams(store, cluster_id, NULL, &streams, err);
+
+	if (!rc)
+		rc = db_query(store->db, err, &s,
+		    "SELECT " COLUMNS " FROM audit"
+		    " WHERE (?1 >> CAST(opcode AS INTEGER)) & 1 = 1 AND response = 0"
+		    " AND partition IN (SELECT partition FROM audit_stream WHERE cluster_id = ?2)"
+		    " ORDER BY number DESC",
+		    "it", (int64_t)opcodes, cluster_id);
+	if (!rc)
+		rc = sql_list(store, s, &reader, &streams, rows, count, err);
+	free(streams.items);
+	return rc;
+}
+
 int store_audit_before(struct store *store, int64_t partition, int64_t number, int64_t session,
     int opcode, struct audit_row *row, bool *found, struct error *err)
 {

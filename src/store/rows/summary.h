@@ -19,6 +19,9 @@ MUST_CHECK int store_task_list(
  */
 MUST_CHECK int store_audit_latest(struct store *store, uint64_t opcodes, size_t most,
     struct audit_row **rows, size_t *count, struct error *err);
+/* Lists one cluster's successful audit events that match 'opcodes', newest first. */
+MUST_CHECK int store_audit_changes(struct store *store, const char *cluster_id, uint64_t opcodes,
+    struct audit_row **rows, size_t *count, struct error *err);
 /*
  * Gets the audit event that precedes event 'number' in an HSM's log. If 'session' is not 0, the
  * search is limited to events that match both 'session' and 'opcode'.
