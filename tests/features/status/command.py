@@ -282,7 +282,7 @@ class StatusTest(LabTest):
 
     def test_repair_command_replaces_a_tampered_hsm(self):
         self.fault(self.hsms[0], "tamper")
-        self.estate.shell(re.search('(?s)id="faults".*?<code>(.*?)</code>', self.page())[1])
+        self.estate.shell(re.sub("</?span>", "", re.search('(?s)id="faults".*?<code>(.*?)</code>', self.page())[1]))
         self.assert_healthy()
         self.assertEqual(len(self.status()["clusters"][0]["hsms"]), 2)
 
@@ -348,7 +348,7 @@ class StatusTest(LabTest):
         for text in (f"clone of {self.cluster}", f"was restored from backup {backup}", "HSM is being created",
                      "1d1h ahead", "eu-west-1"):
             self.assertIn(text, screen)
-        self.assertRegex(self.page(), rf"CreateHsm</td>\s*<td><code>{hsm}<")
+        self.assertRegex(self.page(), f"CreateHsm <code>{hsm}<")
         self.assertLessEqual(max(len(line) for line in screen.splitlines()[1:]), 100)
 
 

@@ -57,7 +57,7 @@ static void put_fault(struct page *page, const struct status_hsm *hsm, enum faul
 		page_put(page, PAGE_DETAIL,
 		    "The HSM was zeroized and will be replaced within 15 minutes. To skip the "
 		    "wait, advance the simulated clock.");
-	page_quote(page, bytes_text(&command));
+	page_quote_command(page, bytes_text(&command));
 	page_end_block(page, PAGE_DETAIL);
 	page->out->failed = page->out->failed || command.failed;
 	bytes_done(&command);
@@ -170,7 +170,8 @@ void status_page_events(struct page *page, const struct status *status)
 		page_put(page, PAGE_CELL, "%s", event->source);
 		page_put_quoted(page, event->actor);
 		page_say_visible(page, event->what);
-		put_name(page, " ", event->subject);
+		page_say(page, "%s", *event->subject ? " " : "");
+		page_quote_cluster(page, event->subject);
 		put_name(page, *event->subject ? " for key " : " ", event->key);
 		put_name(page, " ", event->label);
 		page_end_block(page, PAGE_CELL);
