@@ -417,6 +417,18 @@ class Rules(Case):
             self.do("admin", "user delete --username bob --role crypto-user")
         self.waits("inconsistent-user", "warning", "bob", says="(managed) can't be met without")
 
+    def test_repair_in_a_session_names_its_later_commands(self):
+        self.on("three")
+        self.do("alice", f"{AES} pair --share-crypto-users bob --manage-key-quorum-value 2 --use-key-quorum-value 2")
+        selector, approval = "--filter attr.label=pair", ("key-management", "alice bob")
+        with Away(self.estate, hsms(self.estate)[0]):
+            for change in SET_DERIVE, "set-attribute --name wrap --value true":
+                self.approved("alice", f"key {change} {selector}", *approval, selector)
+        finding = self.finds("inconsistent-key", "warning", "pair")
+        for line in finding["session-command"], *re.findall("After that, enter '(.*?)'", finding["message"]):
+            self.approved("alice", line, *approval, selector)
+        self.quiet("inconsistent-key")
+
     def test_quorum_no_spare(self):
         self.on("three")
         self.do("admin", SET_QUORUM.format("user", 2))
