@@ -12,7 +12,6 @@
 #include "base/attributes.h"
 #include "base/bytes.h"
 #include "base/error.h"
-#include "cli/command.h"
 #include "cli/reply.h"
 #include "cli/table.h"
 #include "json/writer.h"

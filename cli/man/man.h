@@ -11,8 +11,6 @@
 #include "base/attributes.h"
 #include "cli/command.h"
 
-#include <stddef.h>
-
 struct bytes;
 
 /* The date of every man page, in the format of mdoc's .Dd macro. */

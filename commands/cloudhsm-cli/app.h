@@ -14,7 +14,6 @@
 #include "localhsm/cluster-name.h"
 #include "localhsm/host.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct args;

@@ -16,7 +16,6 @@
 #include "lab/movement.h"
 #include "lab/up.h"
 #include "localhsm/config.h"
-#include "localhsm/estate.h"
 #include "localhsm/journal.h"
 #include "localhsm/kept-key.h"
 

@@ -7,7 +7,6 @@
 
 #include "base/attributes.h"
 #include "localhsm/digest.h"
-#include "localhsm/key.h"
 
 #include <openssl/types.h>
 

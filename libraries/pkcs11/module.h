@@ -12,14 +12,12 @@
 #ifndef LOCALHSM_LIBRARIES_PKCS11_MODULE_H
 #define LOCALHSM_LIBRARIES_PKCS11_MODULE_H
 
-#include "base/attributes.h"
 #include "base/error.h"
 #include "base/hash-table.h"
 #include "libraries/pkcs11/cryptoki.h"
 #include "libraries/pkcs11/result.h"
 #include "localhsm/application.h"
 #include "localhsm/certificate.h"
-#include "localhsm/cipher.h"
 #include "localhsm/digest.h"
 #include "localhsm/key.h"
 

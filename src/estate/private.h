@@ -22,7 +22,6 @@
 #include "localhsm/hsm-rules.h"
 #include "localhsm/quota.h"
 #include "store/rows/estate.h"
-#include "store/store.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -278,8 +277,6 @@ MUST_CHECK int estate_check(
  * unknown, so any IP address is accepted.
  */
 #define SUBNET_RANGE_UNKNOWN 0
-/* Returns the predefined subnet for a zone index, which must be less than STANDARD_SUBNETS. */
-struct subnet_row estate_standard_subnet(const char *region, unsigned zone);
 /*
  * Stores any of the Region's predefined subnets that are missing. Must be called inside a write
  * transaction.

@@ -2,7 +2,6 @@
 #ifndef LOCALHSM_PARTITION_AUDIT_NAMES_H
 #define LOCALHSM_PARTITION_AUDIT_NAMES_H
 
-#include "base/attributes.h"
 #include "localhsm/audit.h"
 
 /* These values are stored in the database, so add new ones at the end. */

@@ -9,7 +9,6 @@
 #include "store/db.h"
 
 #include <stdbool.h>
-#include <stddef.h>
 
 struct secret;
 struct source;

@@ -10,7 +10,6 @@
 #include "base/files.h"
 #include "base/ports.h"
 #include "crypto/crypto.h"
-#include "localhsm/key.h"
 #include "store/db.h"
 #include "store/store.h"
 

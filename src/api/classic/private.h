@@ -11,7 +11,6 @@
 
 #include "api/private.h"
 #include "json/json.h"
-#include "localhsm/estate.h"
 #include "localhsm/luna-group.h"
 #include "store/rows/luna.h"
 

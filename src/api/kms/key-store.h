@@ -7,13 +7,10 @@
 
 #include "base/attributes.h"
 #include "base/bytes.h"
-#include "base/secret.h"
 #include "kms/kms.h"
-#include "localhsm/estate.h"
 
 #include <stdbool.h>
 #include <stddef.h>
-#include <stdint.h>
 
 struct cluster_row;
 

@@ -21,7 +21,6 @@
 #include "localhsm/key.h"
 
 #include <stdbool.h>
-#include <stddef.h>
 #include <stdint.h>
 
 struct estate;

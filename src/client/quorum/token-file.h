@@ -15,7 +15,6 @@
 #include "localhsm/quorum.h"
 
 #include <stddef.h>
-#include <stdint.h>
 
 struct error;
 struct json;

@@ -8,7 +8,6 @@
 #ifndef LOCALHSM_CRYPTO_KEYFILE_FILE_H
 #define LOCALHSM_CRYPTO_KEYFILE_FILE_H
 
-#include "base/attributes.h"
 #include "base/secret.h"
 #include "crypto/keyfile/advice.h"
 #include "crypto/keyfile/piece.h"

@@ -59,7 +59,8 @@ static struct subnet_row row_in_zone(const char *region, unsigned zone, unsigned
 	return row;
 }
 
-struct subnet_row estate_standard_subnet(const char *region, unsigned zone)
+/* Returns the predefined subnet for a zone index, which must be less than STANDARD_SUBNETS. */
+static struct subnet_row estate_standard_subnet(const char *region, unsigned zone)
 {
 	struct subnet_row row = row_in_zone(region, zone, PREFIX_BITS);
 

@@ -2,7 +2,6 @@
 #ifndef LOCALHSM_JSON_QUERY_FUNCTION_H
 #define LOCALHSM_JSON_QUERY_FUNCTION_H
 
-#include "base/attributes.h"
 #include "json/json.h"
 
 #include <stdbool.h>

@@ -4,8 +4,6 @@
 
 #include "json/query/expression.h"
 
-#include <stdbool.h>
-
 struct json_parser;
 
 /*

@@ -5,7 +5,6 @@
 #ifndef LOCALHSM_JSON_QUERY_VALUE_H
 #define LOCALHSM_JSON_QUERY_VALUE_H
 
-#include "base/attributes.h"
 #include "json/json.h"
 
 #include <stdbool.h>

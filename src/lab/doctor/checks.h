@@ -6,7 +6,6 @@
 #define LOCALHSM_LAB_DOCTOR_CHECKS_H
 
 #include "base/error.h"
-#include "base/quoted.h"
 #include "lab/doctor/findings.h"
 #include "localhsm/estate.h"
 

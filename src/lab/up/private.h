@@ -13,7 +13,6 @@
 #include "lab/up.h"
 
 #include <stdbool.h>
-#include <stddef.h>
 
 struct config;
 struct error;

@@ -4,7 +4,6 @@
 #ifndef LOCALHSM_PARTITION_QUORUM_APPROVAL_H
 #define LOCALHSM_PARTITION_QUORUM_APPROVAL_H
 
-#include "base/attributes.h"
 #include "base/bytes.h"
 #include "localhsm/user.h"
 

@@ -6,10 +6,8 @@
 #ifndef LOCALHSM_PARTITION_RULES_PERMISSION_H
 #define LOCALHSM_PARTITION_RULES_PERMISSION_H
 
-#include "base/attributes.h"
 #include "base/error.h"
 #include "localhsm/quorum.h"
-#include "localhsm/user.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -7,7 +7,6 @@
 
 #include "base/attributes.h"
 #include "localhsm/hsm-rules.h"
-#include "localhsm/key.h"
 #include "store/rows/partition.h"
 
 #include <stdbool.h>

@@ -5,7 +5,6 @@
 #ifndef LOCALHSM_PARTITION_RULES_WRAP_MECHANISM_H
 #define LOCALHSM_PARTITION_RULES_WRAP_MECHANISM_H
 
-#include "base/attributes.h"
 #include "partition/key/object.h"
 #include "partition/rules/policy.h"
 

@@ -119,7 +119,7 @@ void pg_fail_memory(struct pg_db *db)
 		error_raise(&db->failure, ERR_MEMORY);
 }
 
-void pg_fail_busy(struct pg_db *db)
+static void pg_fail_busy(struct pg_db *db)
 {
 	char seconds[16];
 

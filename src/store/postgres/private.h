@@ -278,7 +278,6 @@ void pg_fail_no_session(struct pg_db *db, const char *message);
 void pg_fail_memory(struct pg_db *db);
 void pg_fail_connect(struct pg_db *db, const char *message);
 void pg_fail_version(struct pg_db *db);
-void pg_fail_busy(struct pg_db *db);
 /* Records that the tables on the server don't exist or were replaced. */
 void pg_fail_missing(struct pg_db *db);
 /*

@@ -4,7 +4,6 @@
 #include "lab/drill/output/private.h"
 
 #include "base/guess.h"
-#include "base/plural.h"
 #include "base/quoted.h"
 
 #include <string.h>

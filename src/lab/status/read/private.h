@@ -8,7 +8,6 @@
 #include "base/error.h"
 #include "lab/inventory/inventory.h"
 #include "lab/status.h"
-#include "partition/partition.h"
 
 struct collector {
 	struct estate *estate;
