@@ -262,12 +262,12 @@ static void advise_address_in_code(
 	const struct client *client = connection->client;
 	const char *own_ca = config_ca_file(client->config, connection->index);
 	struct hsm_row *rows = NULL;
-	bool is_advised = false;
+	bool is_advised = false, has_own_ca = false;
 	size_t count = 0;
 
 	if (store_hsm_list(client->store, cluster_id, &rows, &count, NULL) != 0)
 		return;
-	for (size_t i = 0; i < count; i++) {
+	for (size_t i = 0; i < count && !has_own_ca; i++) {
 		struct hsm_faults faults;
 		char *ca_file;
 
@@ -276,7 +276,8 @@ static void advise_address_in_code(
 		    !faults_allow_requests(&faults))
 			continue;
 		ca_file = find_ca_file(client, rows[i].cluster_id);
-		if (!is_advised || (ca_file && strcmp(ca_file, own_ca) == 0))
+		has_own_ca = ca_file && strcmp(ca_file, own_ca) == 0;
+		if (!is_advised || has_own_ca)
 			error_advise(err,
 			    NO_ADDRESS_IN_CODE
 			    "To use cluster %s, pass %s to withHostIP(), and %s to "
