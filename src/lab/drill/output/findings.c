@@ -60,7 +60,7 @@ void drill_put_fault(struct page *page, const struct drill_trial *trial)
 	if (trial->variant == VARIANT_AT_ONCE)
 		page_say(page, " The command was rerun immediately, while background operations "
 			       "were still in progress.");
-	page_fact(page, trial->was_injected ? "^ Fault" : "Fault");
+	page_fact(page, "Fault");
 }
 
 static const char *title_of(const struct drill_trial *trial)

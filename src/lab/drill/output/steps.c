@@ -27,11 +27,11 @@ static void put_step(struct page *page, const struct drill_trial *trial,
 		drill_put_fault(page, trial);
 	if (step->is_rejected) {
 		page_say(page, "This request failed, and changed nothing.");
-		page_fact(page, "^ Error");
+		page_fact(page, "Error");
 	}
 	if (step->blame != BLAME_NONE) {
 		page_say_toned(page, PAGE_BAD, note_of(trial, step));
-		page_fact(page, "^ Damage");
+		page_fact(page, "Damage");
 	}
 }
 
