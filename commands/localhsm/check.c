@@ -65,12 +65,6 @@ static const struct option_spec options[] = {
     [OPT_SAVE] = SAVE_OPTION(".html, .md, .csv, or .xml (JUnit)"),
 };
 
-static const struct example examples[] = {
-    {"Check all simulated clusters", "check"},
-    {"Create an HTML report for a security review", "check --fail-on never --output html"},
-    {"Create a JUnit XML report for a CI system", "check --output junit"},
-};
-
 static int check(const struct args *args, struct error *err)
 {
 	return inventory_option_check(args, OPT_INVENTORY, err);
@@ -200,10 +194,12 @@ const struct command command_check = {
 	"An unused entry might still apply to a resource that wasn't checked. In that case, the "
 	"output advises you to keep the entry. All other unused entries are safe to remove, and "
 	"are marked as 'stale' in JSON output.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS(options),
+    EXAMPLES({
+	{"Check all simulated clusters", "check"},
+	{"Create an HTML report for a security review", "check --fail-on never --output html"},
+	{"Create a JUnit XML report for a CI system", "check --output junit"},
+    }),
     .reply = &check_reply,
     .style = ANSWER_CLOUDHSM,
     .is_text = output_is_text,

@@ -71,14 +71,6 @@ static const struct option_spec options[] = {
     [OPT_SAVE] = SAVE_OPTION(".html or .md"),
 };
 
-static const struct example examples[] = {
-    {"Find out which users and keys are missing from a cloned cluster",
-	"compare <SOURCE_CLUSTER_ID> <DESTINATION_CLUSTER_ID>"},
-    {"Show what has changed in a cluster since a snapshot was saved",
-	"compare --source-snapshot lab.snapshot --source-cluster-id <CLUSTER_ID> "
-	"--destination-cluster-id <CLUSTER_ID>"},
-};
-
 static int refuse_same(struct error *err)
 {
 	return error_raise(err, ERR_USAGE,
@@ -272,10 +264,14 @@ const struct command command_compare = {
 	".command? // empty'. If a command appears several times, run it only once. You can paste the suggested commands into 'cloudhsm-cli interactive', bash, "
 	"or zsh. Labels that contain line breaks or invisible characters use $'...' quoting, "
 	"which dash and other plain POSIX shells don't support.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS(options),
+    EXAMPLES({
+	{"Find out which users and keys are missing from a cloned cluster",
+	    "compare <SOURCE_CLUSTER_ID> <DESTINATION_CLUSTER_ID>"},
+	{"Show what has changed in a cluster since a snapshot was saved",
+	    "compare --source-snapshot lab.snapshot --source-cluster-id <CLUSTER_ID> "
+	    "--destination-cluster-id <CLUSTER_ID>"},
+    }),
     .reply = &compare_reply,
     .style = ANSWER_CLOUDHSM,
     .is_text = output_is_text,

@@ -180,14 +180,6 @@ static const struct option_spec options[] = {
     [OPT_SAVE] = SAVE_OPTION(".html, .md, or .xml (JUnit)"),
 };
 
-static const struct example examples[] = {
-    {"Test the command 'localhsm kms create-key', and make the drill fail only if key material is "
-     "lost",
-	"drill --fail-on lost -- localhsm kms create-key"},
-    {"Reproduce one trial (a throttled CreateKey call), and show the output",
-	"drill --only CreateKey:1:throttled --output text -- localhsm kms create-key"},
-};
-
 /* Parses an option's time span. Leaves '*seconds' unchanged if the option is absent. */
 static int read_seconds(
     const struct args *args, enum option option, unsigned *seconds, struct error *err)
@@ -723,10 +715,15 @@ const struct command command_drill = {
 	"fails without a fault, or if the drill can't inject its faults. For the meaning of each "
 	"result, run 'man localhsm-drill'.",
     .section = {"DETAILS", write_details},
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS(options),
+    EXAMPLES({
+	{"Test the command 'localhsm kms create-key', and make the drill fail only if key material "
+	 "is "
+	 "lost",
+	    "drill --fail-on lost -- localhsm kms create-key"},
+	{"Reproduce one trial (a throttled CreateKey call), and show the output",
+	    "drill --only CreateKey:1:throttled --output text -- localhsm kms create-key"},
+    }),
     .reply = &drill_reply,
     .style = ANSWER_CLOUDHSM,
     .is_text = output_is_text,

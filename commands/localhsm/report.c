@@ -57,12 +57,6 @@ static const struct option_spec options[] = {
 	},
 };
 
-static const struct example examples[] = {
-    {"Show the result of a rehearsal", "report"},
-    {"Create an HTML report for a change review, with a cost estimate",
-	"report --output html --price 1.45"},
-};
-
 /* Parses a decimal price such as "1.45". Returns false if the string has any other format. */
 static bool read_price(const char *text, double *price)
 {
@@ -167,10 +161,12 @@ const struct command command_report = {
 	"localhsm uses its own estimates of the duration. To simulate the same delays, run "
 	"'localhsm set lag realistic'. All other requests are assumed to take one second each, "
 	"unless you specify --calls-per-second. The estimate doesn't include manual steps.",
-    .options = options,
-    .n_options = ARRAY_LENGTH(options),
-    .examples = examples,
-    .n_examples = ARRAY_LENGTH(examples),
+    OPTIONS(options),
+    EXAMPLES({
+	{"Show the result of a rehearsal", "report"},
+	{"Create an HTML report for a change review, with a cost estimate",
+	    "report --output html --price 1.45"},
+    }),
     .reply = &rehearsal_reply,
     .style = ANSWER_CLOUDHSM,
     .is_text = output_is_text,
