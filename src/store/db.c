@@ -183,6 +183,13 @@ void db_done(struct db_rows *rows)
 		rows->driver->done(rows);
 }
 
+int db_explain(struct db_rows *rows, struct bytes *plan, struct error *err)
+{
+	return rows->driver->explain
+		   ? rows->driver->explain(rows, plan, err)
+		   : error_raise(err, ERR_INTERNAL, "this database driver can't show query plans");
+}
+
 uint64_t db_new_revision(void)
 {
 	static _Atomic uint64_t last;

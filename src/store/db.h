@@ -205,6 +205,8 @@ MUST_CHECK int db_next(struct db_rows *rows, bool *found, struct error *err);
 void db_done(struct db_rows *rows);
 /* Gets the ID that the database assigned to the most recently inserted row. */
 MUST_CHECK int db_last_id(struct db *db, int64_t *id, struct error *err);
+/* Appends the database's query plan for a statement to 'plan'. Only tests use this. */
+MUST_CHECK int db_explain(struct db_rows *rows, struct bytes *plan, struct error *err);
 
 /*
  * The following functions read a column of the current row. Columns are numbered from 0. Returned

@@ -123,6 +123,7 @@ struct db_driver {
 	void (*checkpoint)(struct db *handle);
 	void (*warm_up)(struct db *handle);
 	int (*slot_check)(struct db *handle, struct error *err);
+	int (*explain)(struct db_rows *handle, struct bytes *plan, struct error *err);
 	bool appends_unlocked;
 };
 

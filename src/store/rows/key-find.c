@@ -134,6 +134,19 @@ int store_key_find(struct store *store, int64_t partition, const struct key_quer
 	return rc;
 }
 
+int store_key_find_plan(struct store *store, int64_t partition, const struct key_query *query,
+    struct bytes *plan, struct error *err)
+{
+	struct needle needles[2];
+	struct db_rows *s = NULL;
+	int rc = find_open(store, partition, query, 0, needles, &s, err);
+
+	if (!rc)
+		rc = db_explain(s, plan, err);
+	db_done(s);
+	return rc;
+}
+
 int store_key_fingerprint(
     struct store *store, int64_t partition, struct key_fingerprint *fingerprint, struct error *err)
 {

@@ -200,6 +200,12 @@ struct key_ref {
 /* Finds the matching keys, sorted by handle. The caller must free *refs. */
 MUST_CHECK int store_key_find(struct store *store, int64_t partition, const struct key_query *query,
     struct key_ref **refs, size_t *count, struct error *err);
+/*
+ * Appends the query plan of store_key_find() to 'plan'. Tests use this to check that the query uses
+ * an index.
+ */
+MUST_CHECK int store_key_find_plan(struct store *store, int64_t partition,
+    const struct key_query *query, struct bytes *plan, struct error *err);
 
 /*
  * A cheap summary of a partition's keys: their count and the sum of their handles. Partitions that

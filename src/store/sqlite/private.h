@@ -116,6 +116,7 @@ static inline struct sqlite_rows *rows_of(struct db_rows *handle)
 /* Declares the functions that implement sqlite_driver. */
 DB_FUNCTIONS(DB_PROTOTYPE, sqlite)
 void sqlite_checkpoint(struct db *handle);
+int sqlite_explain(struct db_rows *handle, struct bytes *plan, struct error *err);
 
 /* Converts a SQLite result code to a localhsm error, and returns the error code. */
 int sqlite_fail(struct sqlite_db *db, int result, struct error *err);

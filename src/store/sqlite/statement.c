@@ -292,3 +292,26 @@ int sqlite_word(struct sqlite_db *db, const char *text, char *word, size_t size,
 	sqlite3_finalize(statement);
 	return rc;
 }
+
+int sqlite_explain(struct db_rows *handle, struct bytes *plan, struct error *err)
+{
+	struct sqlite_rows *rows = rows_of(handle);
+	struct bytes text = BYTES_INIT;
+	sqlite3_stmt *statement = NULL;
+	bool found = false;
+	int rc, result = SQLITE_DONE;
+
+	bytes_append_format(&text, "EXPLAIN QUERY PLAN %s", sqlite3_sql(rows->statement));
+	rc = bytes_failed(&text) ? error_raise(err, ERR_MEMORY)
+				 : step_once(rows->db, bytes_text(&text), &statement, &found, err);
+	while (found) {
+		bytes_append_format(plan, "%s\n", (const char *)sqlite3_column_text(statement, 3));
+		result = sqlite3_step(statement);
+		found = result == SQLITE_ROW;
+	}
+	if (!rc && result != SQLITE_DONE)
+		rc = sqlite_fail(rows->db, result, err);
+	sqlite3_finalize(statement);
+	bytes_done(&text);
+	return rc;
+}

@@ -705,6 +705,29 @@ START_TEST(keys_are_found_by_what_is_asked)
 }
 END_TEST
 
+static void check_plan(const struct key_query *query, const char *index)
+{
+	struct bytes plan = BYTES_INIT;
+
+	ck_assert_int_eq(store_key_find_plan(store, 1, query, &plan, &err), 0);
+	ck_assert_msg(strstr(bytes_text(&plan), index) != NULL, "%s", bytes_text(&plan));
+	ck_assert_ptr_null(strstr(bytes_text(&plan), "SCAN key"));
+	bytes_done(&plan);
+}
+
+START_TEST(an_index_serves_label_id_and_reference)
+{
+	static const unsigned char id[1] = {1};
+
+	check_plan(&(struct key_query){.viewer = "alice", .label = "x"}, "key_label");
+	check_plan(&(struct key_query){.viewer = "alice", .id = id, .id_len = 1}, "key_key_id");
+	check_plan(
+	    &(struct key_query){.viewer = "alice", .by_handle = true}, "partition=? AND handle=?");
+	check_plan(
+	    &(struct key_query){.label = "x", .by_class = true, .by_type = true}, "key_label");
+}
+END_TEST
+
 static void expect_counts(int64_t partition, int64_t but_for, uint64_t total, uint64_t asymmetric)
 {
 	struct key_counts counts = {.total = 10, .asymmetric = 5};
@@ -909,6 +932,7 @@ int main(void)
 	tcase_add_test(tcase, an_edited_version_is_refused);
 	tcase_add_test(tcase, a_version_goes_with_its_last_holder);
 	tcase_add_test(tcase, keys_are_found_by_what_is_asked);
+	tcase_add_test(tcase, an_index_serves_label_id_and_reference);
 	tcase_add_test(tcase, session_keys_are_counted_for_an_hsm);
 	tcase_add_loop_test(tcase, an_edited_count_is_refused, 0, 3);
 	tcase_add_test(tcase, a_login_lives_with_its_process);
