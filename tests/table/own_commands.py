@@ -19,7 +19,8 @@ JUDGES = {"check", "doctor", "verify", "drill", "parity", "compare", "plan"}
 # the named files don't exist.
 WORDS = {
     "approve": ["absent"], "check": ["--lists", "absent"], "clock advance": [], "down": ["--yes"],
-    "drill": ["--apply", "absent", "--", "true"], "fault set": ["--kind", "slow"], "parity": ["absent"],
+    "drill": ["--apply", "absent", "--request", "true", "--", "true"],
+    "fault set": ["--kind", "slow"], "parity": ["absent"],
     "plan": ["--to", "cluster"], "twin": ["absent"], "verify": ["--plan", "absent", "--lists", "absent"],
 }
 # Options whose meaning or allowed values legitimately differ between commands, with the reason.
@@ -27,6 +28,7 @@ OWN_VALUES = {
     "output": "the formats", "fail-on": "the verdicts", "hsm-type": "only up makes a Luna",
     "number": "the bounds of each quota", "name": "a cluster's, or a shared estate's",
     "key": "an approver's key file, or a key in an HSM",
+    "requests": "those that a fault affects, or those that a drill sends",
 }
 AS_TEXT = {"LOCALHSM_OUTPUT": "text"}
 # Matches a suggested command. These lines are never wrapped, so that users can copy them.
