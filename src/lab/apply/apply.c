@@ -61,21 +61,6 @@ static int begin_report(const struct apply_job *job, struct error *err)
 	return 0;
 }
 
-static size_t *counter_for(struct lab_report *report, enum lab_action action)
-{
-	switch (action) {
-	case LAB_CREATED:
-	case LAB_REMADE:
-		return &report->created;
-	case LAB_CHANGED:
-		return &report->changed;
-	case LAB_UNCHANGED:
-	case LAB_UNTRIED:
-		break;
-	}
-	return &report->unchanged;
-}
-
 int apply_report_item(const struct apply_job *job, const struct declared_cluster *cluster,
     enum lab_kind kind, const char *name, enum lab_action action, struct error *err)
 {
@@ -84,7 +69,12 @@ int apply_report_item(const struct apply_job *job, const struct declared_cluster
 	assert(report->n_items < job->n_items);
 	report->items[report->n_items++] =
 	    (struct lab_item){cluster ? cluster->name : NULL, kind, name, action};
-	++*counter_for(report, action);
+	if (action == LAB_CREATED || action == LAB_REMADE)
+		report->created++;
+	else if (action == LAB_CHANGED)
+		report->changed++;
+	else
+		report->unchanged++;
 	ports_progress(
 	    job->lab->ports, "Creating clusters, users, and keys", report->n_items, job->n_items);
 	return ports_check_interrupt(job->lab->ports, err);

@@ -76,34 +76,25 @@ static bool has_value(const struct key_view *view, const struct attribute_value 
 	       (view->id_len == 0 || memcmp(view->id, value->binary.data, view->id_len) == 0);
 }
 
-static int check_attribute(enum hsm_type hsm, const struct declared_key *key,
-    const struct declared_half *half, const struct key_view *view,
-    const struct attribute_value *value, struct error *err)
-{
-	const struct place place = {.within = &key->place, .name = half->attributes_member};
-
-	if (!key_view_flag(view, ATTR_MODIFIABLE) ||
-	    !key_attribute_can_become(hsm, key->type, value))
-		return place_refuse_member(&place, key_attribute_name(value->attribute), err,
-		    "this attribute of the existing key cannot be changed to %s", value->text);
-	return 0;
-}
-
 static int find_attributes(enum hsm_type hsm, const struct declared_key *key,
     struct declared_half *half, const struct key_view *view, struct error *err)
 {
-	int rc = 0;
+	const struct place place = {.within = &key->place, .name = half->attributes_member};
 
 	half->to_set = 0;
-	for (size_t i = 0; rc == 0 && i < half->attributes.count; i++) {
+	for (size_t i = 0; i < half->attributes.count; i++) {
 		const struct attribute_value *value = &half->attributes.values[i];
 
 		if (has_value(view, value) && !key_view_is_inconsistent(view, value->attribute))
 			continue;
+		if (!key_view_flag(view, ATTR_MODIFIABLE) ||
+		    !key_attribute_can_become(hsm, key->type, value))
+			return place_refuse_member(&place, key_attribute_name(value->attribute),
+			    err, "this attribute of the existing key cannot be changed to %s",
+			    value->text);
 		half->to_set |= UINT32_C(1) << i;
-		rc = check_attribute(hsm, key, half, view, value, err);
 	}
-	return rc;
+	return 0;
 }
 
 static const struct key_sharee *find_shared_user(const struct key_view *view, const char *username)

@@ -129,18 +129,6 @@ static int match_cluster(void *context, const struct cluster_view *view, struct 
 	return rc;
 }
 
-/* Reads the cluster's current quorum values. */
-static int find_quorum(
-    struct connection *connection, struct declared_cluster *cluster, struct error *err)
-{
-	struct quorum_values values;
-	int rc = quorum_get_values(connection, &values, err);
-
-	if (rc == 0)
-		memcpy(cluster->quorum_there, values.values, sizeof(cluster->quorum_there));
-	return rc;
-}
-
 /* The following functions compare the declared users with the existing users. */
 
 static int match_user(const struct user_view *view, struct declared_user *user, struct error *err)
@@ -273,12 +261,14 @@ int apply_find_contents(
     const char *home, struct client *client, struct declared_cluster *cluster, struct error *err)
 {
 	struct connection *connection = NULL;
+	struct quorum_values quorum;
 	int rc = client_connect(client, cluster->cluster_id, &connection, err);
 
 	if (rc == 0)
-		rc = find_quorum(connection, cluster, err);
+		rc = quorum_get_values(connection, &quorum, err);
 	if (rc != 0)
 		return place_blame(&cluster->place, NULL, err);
+	memcpy(cluster->quorum_there, quorum.values, sizeof(cluster->quorum_there));
 	rc = find_users(connection, cluster, err);
 	if (rc == 0)
 		rc = find_as_admin(home, connection, cluster, err);

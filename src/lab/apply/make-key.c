@@ -7,61 +7,28 @@
 #include "localhsm/kept-key.h"
 #include "localhsm/key-numbers.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 /* The following functions replicate keys from a source cluster to its clone. */
-
-/*
- * Searches the source cluster of a clone for a key with the same label, owner, and type as 'key'.
- * Returns NULL if there is none.
- */
-static const struct declared_key *find_in_source(
-    const struct target *target, const struct declared_key *key)
-{
-	const struct declared_cluster *source = target->source;
-	const char *owner = target->cluster->users[key->owner].username;
-
-	for (size_t i = 0; source && i < source->n_keys; i++) {
-		const struct declared_key *other = &source->keys[i];
-
-		if (other->type == key->type && other->halves[0].is_there &&
-		    strcmp(other->halves[0].label, key->halves[0].label) == 0 &&
-		    strcmp(source->users[other->owner].username, owner) == 0 &&
-		    (key->n_halves == 1 ||
-			strcmp(other->halves[1].label, key->halves[1].label) == 0))
-			return other;
-	}
-	return NULL;
-}
-
-static int copy_half(
-    const struct target *target, const struct declared_half *source, struct error *err)
-{
-	struct key_view view;
-	int rc = key_replicate(target->source_connection, target->connection,
-	    KEY_HANDLE(source->reference), &view, err);
-
-	if (rc != 0)
-		return rc;
-	key_view_done(&view);
-	return 0;
-}
 
 /*
  * Replicates a key or a key pair. A pair is replicated in one transaction, because the next
  * 'localhsm apply' would fail if only one of its keys existed.
  */
-static int copy_key(const struct target *target, const struct declared_key *key,
-    const struct declared_key *source, struct error *err)
+static int copy_key(
+    const struct target *target, const struct declared_key *source, struct error *err)
 {
 	struct estate *estate = target->job->lab->estate;
 	int rc = estate_bundle_begin(estate, err);
 
 	if (rc != 0)
 		return rc;
-	for (size_t i = 0; rc == 0 && i < key->n_halves; i++)
-		rc = copy_half(target, &source->halves[i], err);
+	for (size_t i = 0; rc == 0 && i < source->n_halves; i++) {
+		struct key_view view;
+
+		rc = key_replicate(target->source_connection, target->connection,
+		    KEY_HANDLE(source->halves[i].reference), &view, err);
+		if (rc == 0)
+			key_view_done(&view);
+	}
 	return estate_bundle_end(estate, rc, err);
 }
 
@@ -87,11 +54,10 @@ int apply_copy_keys(const struct target *target, struct error *err)
 
 	for (size_t i = 0; rc == 0 && i < target->cluster->n_keys; i++) {
 		struct declared_key *key = &target->cluster->keys[i];
-		const struct declared_key *source = find_in_source(target, key);
 
-		if (key->halves[0].is_there || !source)
+		if (key->halves[0].is_there || !key->source_key)
 			continue;
-		rc = copy_key(target, key, source, err);
+		rc = copy_key(target, key->source_key, err);
 		if (rc != 0)
 			return place_blame(&key->place, NULL, err);
 		key->is_copied = true;
@@ -107,46 +73,13 @@ int apply_copy_keys(const struct target *target, struct error *err)
 
 /* The following functions generate or import new keys. */
 
-/*
- * The attribute templates for a new key or key pair. 'sharees' is the array of users to share the
- * key with, which templates[0].share_with points to.
- */
-struct key_request {
-	struct key_template templates[2];
-	const char **sharees;
-};
-
-static int build_request(
-    const struct declared_key *key, struct key_request *key_request, struct error *err)
-{
-	key_request->sharees = calloc(key->n_sharees + 1, sizeof(*key_request->sharees));
-	if (!key_request->sharees)
-		return error_raise(err, ERR_MEMORY);
-	for (size_t i = 0; i < key->n_sharees; i++)
-		key_request->sharees[i] = key->sharees[i].username;
-	key_request->templates[0] = (struct key_template){
-	    .label = key->halves[0].label,
-	    .attributes = &key->halves[0].attributes,
-	    .share_with = key_request->sharees,
-	    .n_share_with = key->n_sharees,
-	    .has_quorum = key->manage_quorum > 0,
-	    .manage_quorum = key->manage_quorum,
-	    .use_quorum = key->use_quorum,
-	};
-	key_request->templates[1] = (struct key_template){
-	    .label = key->halves[1].label,
-	    .attributes = &key->halves[1].attributes,
-	};
-	return 0;
-}
-
 static int generate_key(struct connection *connection, struct declared_key *key,
-    const struct key_request *key_request, struct error *err)
+    const struct key_template templates[2], struct error *err)
 {
 	const struct key_spec spec = {key->type, key->size, key->exponent, key->curve};
 	struct key_view views[2] = {{.reference = 0}, {.reference = 0}};
-	int rc = key_generate(connection, &spec, &key_request->templates[0], &views[0],
-	    &key_request->templates[1], &views[1], err);
+	int rc = key_generate(
+	    connection, &spec, &templates[0], &views[0], &templates[1], &views[1], err);
 
 	for (size_t i = 0; rc == 0 && i < key->n_halves; i++) {
 		key->halves[i].reference = views[i].reference;
@@ -181,7 +114,7 @@ static int import_half(struct connection *connection, const struct declared_key 
  * apply' would fail if only one of its keys existed.
  */
 static int import_key(const struct target *target, struct declared_key *key,
-    const struct key_request *key_request, struct error *err)
+    const struct key_template templates[2], struct error *err)
 {
 	struct estate *estate = target->job->lab->estate;
 	int rc = estate_bundle_begin(estate, err);
@@ -189,21 +122,29 @@ static int import_key(const struct target *target, struct declared_key *key,
 	if (rc != 0)
 		return rc;
 	for (size_t i = 0; rc == 0 && i < key->n_halves; i++)
-		rc = import_half(
-		    target->connection, key, &key->halves[i], &key_request->templates[i], err);
+		rc = import_half(target->connection, key, &key->halves[i], &templates[i], err);
 	return estate_bundle_end(estate, rc, err);
 }
 
 static int create_key(const struct target *target, struct declared_key *key, struct error *err)
 {
-	struct key_request key_request = {.sharees = NULL};
-	int rc = build_request(key, &key_request, err);
+	const char *sharees[KEY_SHAREES_MAX];
+	const struct key_template templates[2] = {
+	    {.label = key->halves[0].label,
+		.attributes = &key->halves[0].attributes,
+		.share_with = sharees,
+		.n_share_with = key->n_sharees,
+		.has_quorum = key->manage_quorum > 0,
+		.manage_quorum = key->manage_quorum,
+		.use_quorum = key->use_quorum},
+	    {.label = key->halves[1].label, .attributes = &key->halves[1].attributes},
+	};
+	int rc;
 
-	if (rc == 0)
-		rc = key->material_member
-			 ? import_key(target, key, &key_request, err)
-			 : generate_key(target->connection, key, &key_request, err);
-	free(key_request.sharees);
+	for (size_t i = 0; i < KEY_SHAREES_MAX; i++)
+		sharees[i] = key->sharees[i].username;
+	rc = key->material_member ? import_key(target, key, templates, err)
+				  : generate_key(target->connection, key, templates, err);
 	for (size_t i = 0; rc == 0 && i < key->n_halves; i++)
 		key->halves[i].is_there = true;
 	return rc;
@@ -252,29 +193,23 @@ static int share(struct connection *connection, const struct declared_key *key, 
 }
 
 /*
- * Shares a key and updates its attributes. The 'modifiable' attribute is set last, because no
- * attribute can be changed once it is false.
+ * Shares a key and updates its attributes in one transaction. The 'modifiable' attribute is set
+ * last, because no attribute can be changed once it is false.
  */
 static int change_key(
-    struct connection *connection, const struct declared_key *key, struct error *err)
-{
-	int rc = share(connection, key, err);
-
-	for (size_t i = 0; rc == 0 && i < key->n_halves; i++)
-		rc = set_attributes(connection, &key->halves[i], false, err);
-	for (size_t i = 0; rc == 0 && i < key->n_halves; i++)
-		rc = set_attributes(connection, &key->halves[i], true, err);
-	return rc;
-}
-
-static int change_atomically(
     const struct target *target, const struct declared_key *key, struct error *err)
 {
 	struct estate *estate = target->job->lab->estate;
 	int rc = estate_bundle_begin(estate, err);
 
-	return rc == 0 ? estate_bundle_end(estate, change_key(target->connection, key, err), err)
-		       : rc;
+	if (rc != 0)
+		return rc;
+	rc = share(target->connection, key, err);
+	for (size_t i = 0; rc == 0 && i < key->n_halves; i++)
+		rc = set_attributes(target->connection, &key->halves[i], false, err);
+	for (size_t i = 0; rc == 0 && i < key->n_halves; i++)
+		rc = set_attributes(target->connection, &key->halves[i], true, err);
+	return estate_bundle_end(estate, rc, err);
 }
 
 static int ensure_key(const struct target *target, struct declared_key *key, struct error *err)
@@ -286,7 +221,7 @@ static int ensure_key(const struct target *target, struct declared_key *key, str
 		rc = create_key(target, key, err);
 		action = LAB_CREATED;
 	} else if (needs_update(key)) {
-		rc = change_atomically(target, key, err);
+		rc = change_key(target, key, err);
 		action = key->is_copied ? LAB_CREATED : LAB_CHANGED;
 	}
 	if (rc != 0)

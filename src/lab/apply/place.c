@@ -8,7 +8,6 @@
 #include <inttypes.h>
 #include <stdarg.h>
 
-#define TEXT_MAX 512
 #define MEMBERS_MAX 16
 
 static const char *const type_names[] = {
@@ -78,16 +77,6 @@ static int prefix_location(const struct place *place, const char *member, struct
 	bytes_done(&path);
 	bytes_done(&name);
 	return error_recode(err, ERR_LAB);
-}
-
-int place_refuse(const struct place *place, struct error *err, const char *format, ...)
-{
-	va_list list;
-
-	va_start(list, format);
-	error_vraisef(err, ERR_LAB, format, list);
-	va_end(list);
-	return prefix_location(place, NULL, err);
 }
 
 int place_refuse_member(

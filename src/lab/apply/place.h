@@ -19,8 +19,7 @@ struct place {
 };
 
 /* ERR_LAB with a text that begins with the line and the place. */
-int place_refuse(const struct place *place, struct error *err, const char *format, ...)
-    PRINTF_LIKE(3, 4);
+#define place_refuse(place, err, ...) place_refuse_member(place, NULL, err, __VA_ARGS__)
 /* The same of a member of it. */
 int place_refuse_member(const struct place *place, const char *member, struct error *err,
     const char *format, ...) PRINTF_LIKE(4, 5);

@@ -71,9 +71,10 @@ struct declared_key {
 	    halves[2]; /* the secret or private key, and the public one of a pair */
 	size_t n_halves;
 	size_t owner; /* index of the cluster's users */
-	struct declared_sharee *sharees;
+	struct declared_sharee sharees[KEY_SHAREES_MAX];
 	size_t n_sharees;
 	unsigned manage_quorum, use_quorum; /* 0: not declared */
+	const struct declared_key *source_key; /* The same key in the source cluster, or NULL. */
 	bool is_copied;                     /* made: from the source of the cluster */
 };
 
@@ -111,10 +112,10 @@ struct lab_plan {
 	struct declared_kms *kms; /* kms.h; NULL: the document has none */
 };
 
-/* names: the member for the password itself, and the one for a variable. One of them is given. */
+/* Reads a password from the field 'member', or from the variable that 'variable_member' names. */
 MUST_CHECK int apply_read_password(const struct lab_plan *plan, const struct place *place,
-    const char *const names[2], const char *const given[2], struct secret *password,
-    struct error *err);
+    const struct json *object, const char *member, const char *variable_member,
+    struct secret *password, struct error *err);
 
 /* Stores a JSON boolean as an enum declared_flag. For the take function of a struct json_field. */
 bool apply_take_flag(const struct json *value, void *flag);

@@ -7,19 +7,10 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 /* Buffer size for an attribute assignment, such as "wrap=true" or "id=0x01". */
 #define ASSIGNMENT_MAX (2 * KEY_ID_MAX + 64)
-
-struct key_members {
-	/* labels[0] is for the secret or private key, and labels[1] is for the public key. */
-	const char *labels[2], *owner;
-	uint64_t size, exponent;
-	enum key_curve curve;
-	const struct json *attributes[2], *shared_with, *quorum;
-};
 
 #define CURVE_NAME(constant, name, ...) name,
 static const char *const curves[] = {EACH_KEY_CURVE(CURVE_NAME) NULL};
@@ -35,77 +26,35 @@ static bool take_curve(const struct json *value, void *place)
 #define RSA_REASON "the value must be " RSA_BITS_TEXT
 #define EXPONENT_REASON "the value must be " RSA_EXPONENT_TEXT
 
-#define AT(member) offsetof(struct key_members, member)
-#define KEY_TYPE_FIELD                                                                             \
+#define AT(member) offsetof(struct declared_key, member)
+#define COMMON_FIELDS                                                                              \
+	MATERIAL_FIELDS, {"shared-with", JSON_ARRAY, 0, JSON_NOWHERE, .max = KEY_SHAREES_MAX},     \
 	{                                                                                          \
-		"key-type", JSON_STRING, 0, JSON_NOWHERE                                           \
+		"key-quorum-values", JSON_OBJECT, 0, JSON_NOWHERE                                  \
 	}
-#define OWNER_FIELD                                                                                \
-	{                                                                                          \
-		"owner", JSON_STRING, JSON_REQUIRED, AT(owner)                                     \
-	}
-#define SHARED_FIELD                                                                               \
-	{                                                                                          \
-		"shared-with", JSON_ARRAY, 0, AT(shared_with), .max = KEY_SHAREES_MAX              \
-	}
-#define QUORUM_FIELD                                                                               \
-	{                                                                                          \
-		"key-quorum-values", JSON_OBJECT, 0, AT(quorum)                                    \
-	}
-#define LABEL_FIELD(name, half)                                                                    \
-	{                                                                                          \
-		name, JSON_STRING, JSON_REQUIRED, AT(labels[half])                                 \
-	}
-#define ATTRIBUTES_FIELD(name, half)                                                               \
-	{                                                                                          \
-		name, JSON_OBJECT, 0, AT(attributes[half])                                         \
-	}
+/* The arguments of these two macros are the fields that declare the key's size or curve. */
+#define SECRET_KEY_FIELDS(...)                                                                     \
+	{"key-type", JSON_STRING, 0, JSON_NOWHERE},                                                \
+	    {"label", JSON_STRING, JSON_REQUIRED, JSON_NOWHERE},                                   \
+	    {"owner", JSON_STRING, JSON_REQUIRED, JSON_NOWHERE}, __VA_ARGS__,                      \
+	    {"attributes", JSON_OBJECT, 0, JSON_NOWHERE}, COMMON_FIELDS
+#define KEY_PAIR_FIELDS(...)                                                                       \
+	{"key-type", JSON_STRING, 0, JSON_NOWHERE},                                                \
+	    {"private-label", JSON_STRING, JSON_REQUIRED, JSON_NOWHERE},                           \
+	    {"public-label", JSON_STRING, JSON_REQUIRED, JSON_NOWHERE},                            \
+	    {"owner", JSON_STRING, JSON_REQUIRED, JSON_NOWHERE}, __VA_ARGS__,                      \
+	    {"private-attributes", JSON_OBJECT, 0, JSON_NOWHERE},                                  \
+	    {"public-attributes", JSON_OBJECT, 0, JSON_NOWHERE}, COMMON_FIELDS
 
 static const struct json_field aes_fields[] = {
-    KEY_TYPE_FIELD,
-    LABEL_FIELD("label", 0),
-    OWNER_FIELD,
-    {"key-length-bytes", JSON_NUMBER, 0, AT(size), .reason = AES_REASON},
-    ATTRIBUTES_FIELD("attributes", 0),
-    MATERIAL_FIELDS,
-    SHARED_FIELD,
-    QUORUM_FIELD,
-};
+    SECRET_KEY_FIELDS({"key-length-bytes", JSON_NUMBER, 0, AT(size), .reason = AES_REASON})};
 static const struct json_field secret_fields[] = {
-    KEY_TYPE_FIELD,
-    LABEL_FIELD("label", 0),
-    OWNER_FIELD,
-    {"key-length-bytes", JSON_NUMBER, 0, AT(size), .reason = SECRET_REASON},
-    ATTRIBUTES_FIELD("attributes", 0),
-    MATERIAL_FIELDS,
-    SHARED_FIELD,
-    QUORUM_FIELD,
-};
+    SECRET_KEY_FIELDS({"key-length-bytes", JSON_NUMBER, 0, AT(size), .reason = SECRET_REASON})};
 static const struct json_field rsa_fields[] = {
-    KEY_TYPE_FIELD,
-    LABEL_FIELD("private-label", 0),
-    LABEL_FIELD("public-label", 1),
-    OWNER_FIELD,
-    {"modulus-size-bits", JSON_NUMBER, 0, AT(size), .reason = RSA_REASON},
-    {"public-exponent", JSON_NUMBER, 0, AT(exponent), .reason = EXPONENT_REASON},
-    ATTRIBUTES_FIELD("private-attributes", 0),
-    ATTRIBUTES_FIELD("public-attributes", 1),
-    MATERIAL_FIELDS,
-    SHARED_FIELD,
-    QUORUM_FIELD,
-};
+    KEY_PAIR_FIELDS({"modulus-size-bits", JSON_NUMBER, 0, AT(size), .reason = RSA_REASON},
+	{"public-exponent", JSON_NUMBER, 0, AT(exponent), .reason = EXPONENT_REASON})};
 static const struct json_field ec_fields[] = {
-    KEY_TYPE_FIELD,
-    LABEL_FIELD("private-label", 0),
-    LABEL_FIELD("public-label", 1),
-    OWNER_FIELD,
-    {"curve", JSON_STRING, 0, AT(curve), .words = curves, .take = take_curve},
-    ATTRIBUTES_FIELD("private-attributes", 0),
-    ATTRIBUTES_FIELD("public-attributes", 1),
-    MATERIAL_FIELDS,
-    SHARED_FIELD,
-    QUORUM_FIELD,
-};
+    KEY_PAIR_FIELDS({"curve", JSON_STRING, 0, AT(curve), .words = curves, .take = take_curve})};
 
 /* For each key type, the fields that are allowed in a 'localhsm apply' file. */
 static const struct kind {
@@ -325,21 +274,21 @@ static int read_attributes(const struct declared_key *key, const struct json *ob
 	return rc == 0 ? check_values(&place, half, err) : rc;
 }
 
-static int read_half(const struct declared_key *key, const struct key_members *members, size_t i,
+static int read_half(const struct declared_key *key, const struct json *object,
     struct declared_half *half, struct error *err)
 {
+	const struct json *attributes = json_member(object, half->attributes_member);
 	size_t characters;
 
-	half->label = members->labels[i];
+	half->label = json_text(object, half->label_member);
 	characters = utf8_count(half->label, strlen(half->label));
 	if (characters < 1 || characters > KEY_LABEL_MAX)
 		return place_refuse_member(
 		    &key->place, half->label_member, err, "the label must have " KEY_LABEL_TEXT);
-	return members->attributes[i] ? read_attributes(key, members->attributes[i], half, err) : 0;
+	return attributes ? read_attributes(key, attributes, half, err) : 0;
 }
 
-static int read_halves(
-    const struct key_members *members, struct declared_key *key, struct error *err)
+static int read_halves(const struct json *object, struct declared_key *key, struct error *err)
 {
 	bool is_pair = key_type_rows[key->type].is_pair;
 	int rc = 0;
@@ -356,7 +305,7 @@ static int read_halves(
 	    .attributes_member = "public-attributes",
 	};
 	for (size_t i = 0; rc == 0 && i < key->n_halves; i++)
-		rc = read_half(key, members, i, &key->halves[i], err);
+		rc = read_half(key, object, &key->halves[i], err);
 	return rc;
 }
 
@@ -408,19 +357,12 @@ static int read_shared_users(const struct declared_cluster *cluster, const struc
     struct declared_key *key, struct error *err)
 {
 	const struct place place = {.within = &key->place, .name = "shared-with"};
-	size_t index = 0;
+	struct place element = {.within = &place};
 	int rc = 0;
 
-	key->sharees = calloc(json_count(array) + 1, sizeof(*key->sharees));
-	if (!key->sharees)
-		return error_raise(err, ERR_MEMORY);
-	for (const struct json *value = json_first(array); rc == 0 && value;
-	     value = json_next(value)) {
-		const struct place element = {.within = &place, .index = index};
-
-		rc = read_shared_user(cluster, &element, value, key, err);
-		index++;
-	}
+	for (const struct json *at = json_first(array); rc == 0 && at;
+	     at = json_next(at), element.index++)
+		rc = read_shared_user(cluster, &element, at, key, err);
 	return rc;
 }
 
@@ -492,27 +434,25 @@ int apply_read_key(const struct lab_plan *plan, const struct declared_cluster *c
 {
 	const struct place owner = {.within = &key->place, .name = "owner"};
 	const struct hsm_limits *limits = hsm_limits(cluster->type);
-	struct key_members members = {.exponent = limits->rsa_exponent_min};
+	const struct json *quorum = json_member(value, "key-quorum-values");
 	int rc = read_type(value, key, err);
 
+	key->exponent = limits->rsa_exponent_min;
 	if (rc == 0)
 		rc = place_read_object(&key->place, value, kinds[key->type].fields,
-		    kinds[key->type].n_fields, &members, err);
-	key->size = members.size;
-	key->exponent = members.exponent;
-	key->curve = members.curve;
+		    kinds[key->type].n_fields, key, err);
 	if (rc == 0)
 		rc = read_material(plan, value, key, err);
 	if (rc == 0)
 		rc = key->type == KEY_EC ? check_curve(cluster, key, err)
 					 : check_size(limits, key, err);
 	if (rc == 0)
-		rc = read_halves(&members, key, err);
+		rc = read_halves(value, key, err);
 	if (rc == 0)
-		rc = find_crypto_user(cluster, &owner, members.owner, &key->owner, err);
-	if (rc == 0 && members.shared_with)
-		rc = read_shared_users(cluster, members.shared_with, key, err);
-	if (rc == 0 && members.quorum)
-		rc = read_quorum(members.quorum, key, err);
+		rc = find_crypto_user(cluster, &owner, json_text(value, "owner"), &key->owner, err);
+	if (rc == 0)
+		rc = read_shared_users(cluster, json_member(value, "shared-with"), key, err);
+	if (rc == 0 && quorum)
+		rc = read_quorum(quorum, key, err);
 	return rc == 0 ? check_unique(cluster, key, err) : rc;
 }

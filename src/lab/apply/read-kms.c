@@ -22,18 +22,12 @@ void declared_kms_free(struct declared_kms *kms)
 
 /* The following functions parse custom key stores. */
 
-struct store_members {
-	const char *name, *cluster, *password[2];
-	bool connected;
-};
-static const char *const store_password[] = {"password", "password-env"};
-
 static const struct json_field store_fields[] = {
-    {"name", JSON_STRING, JSON_REQUIRED, offsetof(struct store_members, name)},
-    {"cluster", JSON_STRING, JSON_REQUIRED, offsetof(struct store_members, cluster)},
-    {"password", JSON_STRING, 0, offsetof(struct store_members, password[0])},
-    {"password-env", JSON_STRING, 0, offsetof(struct store_members, password[1])},
-    {"connected", JSON_BOOL, 0, offsetof(struct store_members, connected)},
+    {"name", JSON_STRING, JSON_REQUIRED, offsetof(struct declared_store, name)},
+    {"cluster", JSON_STRING, JSON_REQUIRED, JSON_NOWHERE},
+    {"password", JSON_STRING, 0, JSON_NOWHERE},
+    {"password-env", JSON_STRING, 0, JSON_NOWHERE},
+    {"connected", JSON_BOOL, 0, offsetof(struct declared_store, connected)},
 };
 
 static struct declared_store *find_store(struct declared_kms *kms, const char *name)
@@ -76,21 +70,16 @@ static int check_cluster(
 
 /* Adds kmsuser to the cluster's declared users, so that it is created like any other user. */
 static int add_user(const struct lab_plan *plan, struct declared_store *store,
-    const char *const password[2], struct error *err)
+    const struct json *object, struct error *err)
 {
 	struct declared_cluster *cluster = store->cluster;
-	struct declared_user *users =
-	    realloc(cluster->users, (cluster->n_users + 1) * sizeof(*users));
 	int rc;
 
-	if (!users)
-		return error_raise(err, ERR_MEMORY);
-	cluster->users = users;
-	store->user = &users[cluster->n_users++];
+	store->user = &cluster->users[cluster->n_users++];
 	*store->user = (struct declared_user){
 	    .place = store->place, .username = KMS_USER, .role = ROLE_CRYPTO_USER};
 	rc = apply_read_password(
-	    plan, &store->place, store_password, password, &store->user->password, err);
+	    plan, &store->place, object, "password", "password-env", &store->user->password, err);
 	return rc == 0 ? apply_check_users(cluster, err) : rc;
 }
 
@@ -98,29 +87,28 @@ static int read_store(struct lab_plan *plan, const struct json *value, struct er
 {
 	struct declared_kms *kms = plan->kms;
 	struct declared_store *store = &kms->stores[kms->n_stores];
-	struct store_members members = {.connected = true};
+	const char *cluster_name = json_text(value, "cluster");
 	size_t cluster;
 	int rc;
 
 	assert(kms->n_stores < KMS_STORES_MAX);
 	store->place = (struct place){.within = &kms->stores_place, .index = kms->n_stores};
+	store->connected = true;
 	rc = place_read_object(
-	    &store->place, value, store_fields, ARRAY_LENGTH(store_fields), &members, err);
+	    &store->place, value, store_fields, ARRAY_LENGTH(store_fields), store, err);
 	if (rc != 0)
 		return rc;
-	if (find_store(kms, members.name))
+	if (find_store(kms, store->name))
 		return place_refuse_member(
-		    &store->place, "name", err, "the key store %s is declared twice", members.name);
-	cluster = declared_find_cluster(plan, members.cluster);
+		    &store->place, "name", err, "the key store %s is declared twice", store->name);
+	cluster = declared_find_cluster(plan, cluster_name);
 	if (cluster == PLAN_NONE)
 		return place_refuse_member(&store->place, "cluster", err,
-		    "the file doesn't declare a cluster named %s", members.cluster);
-	store->name = members.name;
+		    "the file doesn't declare a cluster named %s", cluster_name);
 	store->cluster = &plan->clusters[cluster];
-	store->connected = members.connected;
 	kms->n_stores++;
 	rc = check_cluster(plan, store, err);
-	return rc == 0 ? add_user(plan, store, members.password, err) : rc;
+	return rc == 0 ? add_user(plan, store, value, err) : rc;
 }
 
 /* Determines whether a KMS key has imported key material or is in a custom key store. */
@@ -303,19 +291,16 @@ static int read_key(struct lab_plan *plan, const struct json *object, struct err
 }
 
 /* The fields of the top-level "kms" object. */
-struct kms_members {
-	const struct json *stores, *keys;
-};
-
 static const struct json_field kms_fields[] = {
-    {"key-stores", JSON_ARRAY, 0, offsetof(struct kms_members, stores), .max = KMS_STORES_MAX},
-    {"keys", JSON_ARRAY, 0, offsetof(struct kms_members, keys), .max = PLAN_KEYS_MAX},
+    {"key-stores", JSON_ARRAY, 0, JSON_NOWHERE, .max = KMS_STORES_MAX},
+    {"keys", JSON_ARRAY, 0, JSON_NOWHERE, .max = PLAN_KEYS_MAX},
 };
 
 int apply_read_kms(struct lab_plan *plan, const struct json *object, struct error *err)
 {
 	struct declared_kms *kms = calloc(1, sizeof(*kms));
-	struct kms_members members = {NULL, NULL};
+	const struct json *stores = json_member(object, "key-stores");
+	const struct json *keys = json_member(object, "keys");
 	int rc;
 
 	if (!kms)
@@ -324,16 +309,16 @@ int apply_read_kms(struct lab_plan *plan, const struct json *object, struct erro
 	kms->place = (struct place){.within = &plan->place, .name = "kms"};
 	kms->stores_place = (struct place){.within = &kms->place, .name = "key-stores"};
 	kms->keys_place = (struct place){.within = &kms->place, .name = "keys"};
-	rc = place_read_object(
-	    &kms->place, object, kms_fields, ARRAY_LENGTH(kms_fields), &members, err);
-	for (const struct json *at = json_first(members.stores); rc == 0 && at; at = json_next(at))
+	rc =
+	    place_read_object(&kms->place, object, kms_fields, ARRAY_LENGTH(kms_fields), NULL, err);
+	for (const struct json *at = json_first(stores); rc == 0 && at; at = json_next(at))
 		rc = read_store(plan, at, err);
-	if (rc != 0 || !members.keys)
+	if (rc != 0 || !keys)
 		return rc;
-	kms->keys = calloc(json_count(members.keys) + 1, sizeof(*kms->keys));
+	kms->keys = calloc(json_count(keys) + 1, sizeof(*kms->keys));
 	if (!kms->keys)
 		return error_raise(err, ERR_MEMORY);
-	for (const struct json *at = json_first(members.keys); rc == 0 && at; at = json_next(at))
+	for (const struct json *at = json_first(keys); rc == 0 && at; at = json_next(at))
 		rc = read_key(plan, at, err);
 	return rc;
 }

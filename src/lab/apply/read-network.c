@@ -86,16 +86,10 @@ static int read_subnet(const struct lab_plan *plan, struct declared_network *net
 
 /* The fields of one entry in the "networks" array. */
 
-struct network_members {
-	const char *vpc_id, *group;
-	const struct json *subnets;
-};
-
 static const struct json_field network_fields[] = {
-    {"vpc-id", JSON_STRING, JSON_REQUIRED, offsetof(struct network_members, vpc_id)},
-    {"security-group", JSON_STRING, 0, offsetof(struct network_members, group)},
-    {"subnets", JSON_ARRAY, JSON_REQUIRED, offsetof(struct network_members, subnets), .min = 1,
-	.max = PLAN_VPC_SUBNETS_MAX,
+    {"vpc-id", JSON_STRING, JSON_REQUIRED, offsetof(struct declared_network, vpc_id)},
+    {"security-group", JSON_STRING, 0, offsetof(struct declared_network, group)},
+    {"subnets", JSON_ARRAY, JSON_REQUIRED, JSON_NOWHERE, .min = 1, .max = PLAN_VPC_SUBNETS_MAX,
 	.reason = "the number of subnets must be from 1 to " DIGITS_OF(PLAN_VPC_SUBNETS_MAX)},
 };
 
@@ -117,19 +111,16 @@ static int check_ids(
 static int read_network(struct lab_plan *plan, const struct json *value, struct error *err)
 {
 	struct declared_network *network = &plan->networks[plan->n_networks];
-	struct network_members members = {NULL, NULL, NULL};
+	const struct json *subnets = json_member(value, "subnets");
 	int rc;
 
 	network->place = (struct place){.within = &plan->networks_place, .index = plan->n_networks};
 	network->subnets_place = (struct place){.within = &network->place, .name = "subnets"};
 	rc = place_read_object(
-	    &network->place, value, network_fields, ARRAY_LENGTH(network_fields), &members, err);
-	if (rc != 0)
-		return rc;
-	network->vpc_id = members.vpc_id;
-	network->group = members.group;
-	rc = check_ids(plan, network, err);
-	for (const struct json *at = json_first(members.subnets); rc == 0 && at; at = json_next(at))
+	    &network->place, value, network_fields, ARRAY_LENGTH(network_fields), network, err);
+	if (rc == 0)
+		rc = check_ids(plan, network, err);
+	for (const struct json *at = json_first(subnets); rc == 0 && at; at = json_next(at))
 		rc = read_subnet(plan, network, at, err);
 	plan->n_networks++;
 	return rc;

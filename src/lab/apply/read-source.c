@@ -252,8 +252,10 @@ int apply_check_copies(const struct declared_cluster *cluster,
 			const struct key_match match = {
 			    cluster, source, &cluster->keys[i], &source->keys[j]};
 
-			if (is_replicated(&match))
-				rc = check_replicated_key(&match, err);
+			if (!is_replicated(&match))
+				continue;
+			cluster->keys[i].source_key = match.source_key;
+			rc = check_replicated_key(&match, err);
 		}
 	}
 	return rc;

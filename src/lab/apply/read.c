@@ -20,7 +20,6 @@ static void key_done(struct declared_key *key)
 	for (size_t i = 0; i < key->n_halves; i++)
 		attribute_list_done(&key->halves[i].attributes);
 	key_material_done(&key->material);
-	free(key->sharees);
 }
 
 static void cluster_done(struct declared_cluster *cluster)
@@ -66,43 +65,39 @@ bool apply_take_flag(const struct json *value, void *flag)
 /* The following function reads a password from the document or from an environment variable. */
 
 int apply_read_password(const struct lab_plan *plan, const struct place *place,
-    const char *const names[2], const char *const given[2], struct secret *password,
-    struct error *err)
+    const struct json *object, const char *member, const char *variable_member,
+    struct secret *password, struct error *err)
 {
-	const char *text = given[0], *variable = given[1];
+	const char *text = json_string(json_member(object, member));
+	const char *variable = json_string(json_member(object, variable_member));
 
 	if (text && variable)
 		return place_refuse(place, err,
-		    "specify either the '%s' field or the '%s' field, not both", names[0],
-		    names[1]);
+		    "specify either the '%s' field or the '%s' field, not both", member,
+		    variable_member);
 	if (!text && !variable)
-		return place_refuse_member(place, names[0], err, "this field is required");
+		return place_refuse_member(place, member, err, "this field is required");
 	if (variable && plan->variable)
 		text = plan->variable(variable);
 	if (!text)
-		return place_refuse_member(
-		    place, names[1], err, "the environment variable %s is not set", variable);
+		return place_refuse_member(place, variable_member, err,
+		    "the environment variable %s is not set", variable);
 	if (secret_set_text(password, text) != 0)
 		return error_raise(err, ERR_MEMORY);
-	return user_password_check(password, err) == 0 ? 0 : place_blame(place, names[0], err);
+	return user_password_check(password, err) == 0 ? 0 : place_blame(place, member, err);
 }
 
 /* The fields of one entry in a cluster's "users" array. */
 
-struct user_members {
-	const char *username, *role, *password[2];
-	bool quorum, mfa;
-};
 static const char *const roles[] = {"admin", "crypto-user", NULL};
-static const char *const user_password[] = {"password", "password-env"};
 
 static const struct json_field user_fields[] = {
-    {"username", JSON_STRING, JSON_REQUIRED, offsetof(struct user_members, username)},
-    {"role", JSON_STRING, JSON_REQUIRED, offsetof(struct user_members, role), .words = roles},
-    {"password", JSON_STRING, 0, offsetof(struct user_members, password[0])},
-    {"password-env", JSON_STRING, 0, offsetof(struct user_members, password[1])},
-    {"quorum", JSON_BOOL, 0, offsetof(struct user_members, quorum)},
-    {"mfa", JSON_BOOL, 0, offsetof(struct user_members, mfa)},
+    {"username", JSON_STRING, JSON_REQUIRED, JSON_NOWHERE},
+    {"role", JSON_STRING, JSON_REQUIRED, JSON_NOWHERE, .words = roles},
+    {"password", JSON_STRING, 0, JSON_NOWHERE},
+    {"password-env", JSON_STRING, 0, JSON_NOWHERE},
+    {"quorum", JSON_BOOL, 0, offsetof(struct declared_user, quorum)},
+    {"mfa", JSON_BOOL, 0, offsetof(struct declared_user, mfa)},
 };
 
 static int read_username(const struct declared_cluster *cluster, const char *text,
@@ -129,19 +124,16 @@ static int read_username(const struct declared_cluster *cluster, const char *tex
 static int read_user(const struct lab_plan *plan, const struct declared_cluster *cluster,
     const struct json *value, struct declared_user *user, struct error *err)
 {
-	struct user_members members = {.username = NULL};
 	int rc = place_read_object(
-	    &user->place, value, user_fields, ARRAY_LENGTH(user_fields), &members, err);
+	    &user->place, value, user_fields, ARRAY_LENGTH(user_fields), user, err);
 
 	if (rc == 0)
-		rc = read_username(cluster, members.username, user, err);
+		rc = read_username(cluster, json_text(value, "username"), user, err);
 	if (rc != 0)
 		return rc;
-	user->role = user_role_from_name(members.role);
-	user->quorum = members.quorum;
-	user->mfa = members.mfa;
+	user->role = user_role_from_name(json_text(value, "role"));
 	return apply_read_password(
-	    plan, &user->place, user_password, members.password, &user->password, err);
+	    plan, &user->place, value, "password", "password-env", &user->password, err);
 }
 
 static int read_users(const struct lab_plan *plan, struct declared_cluster *cluster,
@@ -149,6 +141,7 @@ static int read_users(const struct lab_plan *plan, struct declared_cluster *clus
 {
 	int rc = 0;
 
+	/* The extra item is for kmsuser, if the cluster has a key store. */
 	cluster->users = calloc(json_count(array) + 1, sizeof(*cluster->users));
 	if (!cluster->users)
 		return error_raise(err, ERR_MEMORY);
@@ -186,32 +179,24 @@ static int read_keys(const struct lab_plan *plan, struct declared_cluster *clust
 
 /* The fields of one entry in the "clusters" array. */
 
-struct cluster_members {
-	const char *name, *hsm_type, *mode, *source, *password[2];
-	uint64_t hsms;
-	bool mfa;
-	enum declared_flag certificate_storage;
-	const struct json *quorum, *users, *keys;
-};
 /* The allowed values of the "hsm-type" and "mode" fields. */
 static const char *const types[] = {"hsm1.medium", "hsm2m.medium", NULL};
 static const char *const modes[] = {"FIPS", "NON_FIPS", NULL};
-static const char *const cluster_password[] = {"admin-password", "admin-password-env"};
 
-#define AT(member) offsetof(struct cluster_members, member)
+#define AT(member) offsetof(struct declared_cluster, member)
 static const struct json_field cluster_fields[] = {
     {"name", JSON_STRING, JSON_REQUIRED, AT(name)},
-    {"hsm-type", JSON_STRING, 0, AT(hsm_type), .words = types},
-    {"mode", JSON_STRING, 0, AT(mode), .words = modes},
+    {"hsm-type", JSON_STRING, 0, JSON_NOWHERE, .words = types},
+    {"mode", JSON_STRING, 0, JSON_NOWHERE, .words = modes},
     {"hsms", JSON_NUMBER, 0, AT(hsms), .min = 1, .max = CLUSTER_HSMS_MAX},
-    {"admin-password", JSON_STRING, 0, AT(password[0])},
-    {"admin-password-env", JSON_STRING, 0, AT(password[1])},
-    {"admin-mfa", JSON_BOOL, 0, AT(mfa)},
-    {"source", JSON_STRING, 0, AT(source)},
+    {"admin-password", JSON_STRING, 0, JSON_NOWHERE},
+    {"admin-password-env", JSON_STRING, 0, JSON_NOWHERE},
+    {"admin-mfa", JSON_BOOL, 0, AT(admin.mfa)},
+    {"source", JSON_STRING, 0, JSON_NOWHERE},
     {"certificate-storage", JSON_BOOL, 0, AT(certificate_storage), .take = apply_take_flag},
-    {"quorum-values", JSON_OBJECT, 0, AT(quorum)},
-    {"users", JSON_ARRAY, 0, AT(users), .max = HSM_USERS_MAX},
-    {"keys", JSON_ARRAY, 0, AT(keys), .max = PLAN_KEYS_MAX},
+    {"quorum-values", JSON_OBJECT, 0, JSON_NOWHERE},
+    {"users", JSON_ARRAY, 0, JSON_NOWHERE, .max = HSM_USERS_MAX},
+    {"keys", JSON_ARRAY, 0, JSON_NOWHERE, .max = PLAN_KEYS_MAX},
 };
 #undef AT
 
@@ -224,17 +209,16 @@ size_t declared_find_cluster(const struct lab_plan *plan, const char *name)
 	return PLAN_NONE;
 }
 
-static int read_name(const struct lab_plan *plan, const char *name,
-    struct declared_cluster *cluster, struct error *err)
+static int check_name(
+    const struct lab_plan *plan, const struct declared_cluster *cluster, struct error *err)
 {
-	if (!cluster_name_is_plain(name))
+	if (!cluster_name_is_plain(cluster->name))
 		return place_refuse_member(&cluster->place, "name", err,
 		    "the name must be 1 to %d letters, digits, underscores, or hyphens",
 		    CLUSTER_NAME_MAX);
-	if (declared_find_cluster(plan, name) != PLAN_NONE)
-		return place_refuse_member(
-		    &cluster->place, "name", err, "the cluster %s is declared twice", name);
-	cluster->name = name;
+	if (declared_find_cluster(plan, cluster->name) != PLAN_NONE)
+		return place_refuse_member(&cluster->place, "name", err,
+		    "the cluster %s is declared twice", cluster->name);
 	return 0;
 }
 
@@ -242,19 +226,21 @@ static int read_name(const struct lab_plan *plan, const char *name,
  * Reads and validates the HSM type and the cluster mode. For a cloned cluster, the default mode is
  * the mode of the source cluster.
  */
-static int read_type_and_mode(const struct lab_plan *plan, const struct cluster_members *members,
+static int read_type_and_mode(const struct lab_plan *plan, const struct json *object,
     struct declared_cluster *cluster, struct error *err)
 {
 	const struct declared_cluster *source =
 	    cluster->source == PLAN_NONE ? NULL : &plan->clusters[cluster->source];
+	const char *type = json_string(json_member(object, "hsm-type"));
+	const char *mode = json_string(json_member(object, "mode"));
 
 	cluster->type = HSM_TYPE_HSM2M_MEDIUM;
 	cluster->mode = source ? source->mode : CLUSTER_MODE_FIPS;
 	/* These lookups can't fail, because the names were validated against 'cluster_fields'. */
-	if (members->hsm_type)
-		(void)hsm_type_from_name(members->hsm_type, &cluster->type);
-	if (members->mode)
-		(void)cluster_mode_from_name(members->mode, &cluster->mode);
+	if (type)
+		(void)hsm_type_from_name(type, &cluster->type);
+	if (mode)
+		(void)cluster_mode_from_name(mode, &cluster->mode);
 	if (!hsm_type_has_mode(cluster->type, cluster->mode))
 		return place_refuse_member(&cluster->place, "mode", err, "%s supports only %s mode",
 		    hsm_type_name(cluster->type), cluster_mode_name(CLUSTER_MODE_FIPS));
@@ -307,44 +293,42 @@ static int read_quorum(
 	return rc;
 }
 
-static int read_contents(const struct lab_plan *plan, const struct cluster_members *members,
+static int read_contents(const struct lab_plan *plan, const struct json *object,
     struct declared_cluster *cluster, struct error *err)
 {
-	int rc = 0;
+	const struct json *quorum = json_member(object, "quorum-values");
+	int rc = quorum ? read_quorum(quorum, cluster, err) : 0;
 
-	if (members->quorum)
-		rc = read_quorum(members->quorum, cluster, err);
-	if (rc == 0 && members->users)
-		rc = read_users(plan, cluster, members->users, err);
+	if (rc == 0)
+		rc = read_users(plan, cluster, json_member(object, "users"), err);
 	if (rc == 0)
 		rc = apply_check_users(cluster, err);
-	if (rc == 0 && members->keys)
-		rc = read_keys(plan, cluster, members->keys, err);
+	if (rc == 0)
+		rc = read_keys(plan, cluster, json_member(object, "keys"), err);
 	return rc == 0 ? apply_check_keys(cluster, err) : rc;
 }
 
 static int read_cluster(const struct lab_plan *plan, const struct json *value,
     struct declared_cluster *cluster, struct error *err)
 {
-	struct cluster_members members = {.hsms = LAB_HSMS_DEFAULT};
-	int rc = place_read_object(
-	    &cluster->place, value, cluster_fields, ARRAY_LENGTH(cluster_fields), &members, err);
+	int rc;
 
-	cluster->hsms = members.hsms;
-	cluster->certificate_storage = members.certificate_storage;
+	cluster->hsms = LAB_HSMS_DEFAULT;
 	cluster->admin = (struct declared_user){
-	    .place = cluster->place, .username = "admin", .role = ROLE_ADMIN, .mfa = members.mfa};
+	    .place = cluster->place, .username = "admin", .role = ROLE_ADMIN};
+	rc = place_read_object(
+	    &cluster->place, value, cluster_fields, ARRAY_LENGTH(cluster_fields), cluster, err);
 	if (rc == 0)
-		rc = read_name(plan, members.name, cluster, err);
+		rc = check_name(plan, cluster, err);
 	if (rc == 0)
-		rc = read_source(plan, members.source, cluster, err);
+		rc = read_source(plan, json_string(json_member(value, "source")), cluster, err);
 	if (rc == 0)
-		rc = read_type_and_mode(plan, &members, cluster, err);
+		rc = read_type_and_mode(plan, value, cluster, err);
 	if (rc == 0)
-		rc = apply_read_password(plan, &cluster->place, cluster_password, members.password,
-		    &cluster->admin.password, err);
+		rc = apply_read_password(plan, &cluster->place, value, "admin-password",
+		    "admin-password-env", &cluster->admin.password, err);
 	if (rc == 0)
-		rc = read_contents(plan, &members, cluster, err);
+		rc = read_contents(plan, value, cluster, err);
 	if (rc == 0 && cluster->source != PLAN_NONE)
 		rc = apply_check_copies(cluster, &plan->clusters[cluster->source], err);
 	return rc;
@@ -373,17 +357,11 @@ static int read_clusters(struct lab_plan *plan, const struct json *array, struct
 	return rc;
 }
 
-struct document_members {
-	const struct json *networks, *clusters, *kms;
-};
-
 static const struct json_field document_fields[] = {
     {"$schema", JSON_STRING, 0, JSON_NOWHERE},
-    {"networks", JSON_ARRAY, 0, offsetof(struct document_members, networks),
-	.max = PLAN_NETWORKS_MAX},
-    {"clusters", JSON_ARRAY, 0, offsetof(struct document_members, clusters),
-	.max = PLAN_CLUSTERS_MAX},
-    {"kms", JSON_OBJECT, 0, offsetof(struct document_members, kms)},
+    {"networks", JSON_ARRAY, 0, JSON_NOWHERE, .max = PLAN_NETWORKS_MAX},
+    {"clusters", JSON_ARRAY, 0, JSON_NOWHERE, .max = PLAN_CLUSTERS_MAX},
+    {"kms", JSON_OBJECT, 0, JSON_NOWHERE},
 };
 
 /* Builds a plan, and takes ownership of 'document'. */
@@ -391,7 +369,9 @@ static int read_document(
     struct json *document, lab_variable_fn *variable, struct lab_plan **plan, struct error *err)
 {
 	struct lab_plan *new_plan = calloc(1, sizeof(*new_plan));
-	struct document_members members = {NULL, NULL, NULL};
+	const struct json *networks = json_member(document, "networks");
+	const struct json *clusters = json_member(document, "clusters");
+	const struct json *kms = json_member(document, "kms");
 	int rc;
 
 	if (!new_plan) {
@@ -402,16 +382,16 @@ static int read_document(
 	new_plan->variable = variable;
 	new_plan->place = (struct place){.whole = document};
 	new_plan->clusters_place = (struct place){.within = &new_plan->place, .name = "clusters"};
-	rc = place_read_object(&new_plan->place, document, document_fields,
-	    ARRAY_LENGTH(document_fields), &members, err);
-	if (rc == 0 && !members.clusters && !members.networks && !members.kms)
+	rc = place_read_object(
+	    &new_plan->place, document, document_fields, ARRAY_LENGTH(document_fields), NULL, err);
+	if (rc == 0 && !clusters && !networks && !kms)
 		rc = place_refuse(&new_plan->clusters_place, err, "this field is required");
-	if (rc == 0 && members.networks)
-		rc = apply_read_networks(new_plan, members.networks, err);
-	if (rc == 0 && members.clusters)
-		rc = read_clusters(new_plan, members.clusters, err);
-	if (rc == 0 && members.kms)
-		rc = apply_read_kms(new_plan, members.kms, err);
+	if (rc == 0 && networks)
+		rc = apply_read_networks(new_plan, networks, err);
+	if (rc == 0 && clusters)
+		rc = read_clusters(new_plan, clusters, err);
+	if (rc == 0 && kms)
+		rc = apply_read_kms(new_plan, kms, err);
 	if (rc == 0)
 		*plan = new_plan;
 	else
@@ -451,12 +431,10 @@ int lab_plan_read(
 	int rc = is_stdin(path) ? read_stdin(&text, err)
 				: file_read_secret_any(path, FILE_MAX, &text, err);
 
-	if (rc != 0) {
-		secret_done(&text);
-		return rc;
-	}
-	document = json_parse(text.data, text.len, reason, sizeof(reason));
+	document = rc == 0 ? json_parse(text.data, text.len, reason, sizeof(reason)) : NULL;
 	secret_done(&text);
+	if (rc != 0)
+		return rc;
 	rc = document ? read_document(document, variable, plan, err)
 		      : error_raise(err, ERR_LAB, reason);
 	if (rc != 0)

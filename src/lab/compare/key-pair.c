@@ -36,7 +36,7 @@ static void check_source_consistent(const struct merged_pair *pair, struct error
 		    "The key is inconsistent across the source's HSMs. Repair the source first");
 }
 
-static bool has_same_material(const struct key_object *a, const struct key_object *b)
+bool compare_has_same_material(const struct key_object *a, const struct key_object *b)
 {
 	const struct bytes *x = &a->public_material, *y = &b->public_material;
 
@@ -70,7 +70,7 @@ static int check_hsm_deletion(struct compare *compare, const struct key_object *
 	int rc = 0;
 
 	if (partition_check_deletable(key, refusal) != 0 ||
-	    (source && has_same_material(source, key)))
+	    (source && compare_has_same_material(source, key)))
 		return 0;
 	if (compare->by_lists || !compare->is_apart)
 		rc = compare_find_in_source(compare, key, &record, &original, err);
@@ -134,10 +134,8 @@ static void record_remaining_owner(struct compare *compare, const char *owner)
 		*POOL_ADD(pool, compare->keepers, compare->n_keepers) = pool_text(pool, owner);
 }
 
-static void count_copy(struct compare *compare, enum side to, const struct key_view *key)
+static void count_key(struct key_counts *counts, const struct key_view *key)
 {
-	struct key_counts *counts = &compare->sides[to].new_keys;
-
 	counts->total++;
 	counts->asymmetric += key->class != KEY_CLASS_SECRET;
 }
@@ -217,7 +215,7 @@ static int report_absence(const struct merged_pair *pair, const char *name,
 	if (refusal.cause == CAUSE_USER_ABSENT && are_users_ready_later(pair->compare, &key->view))
 		difference.n_later = 1;
 	if (rc == 0 && (!refusal.code || difference.n_later > 0))
-		count_copy(pair->compare, SIDE_DESTINATION, &key->view);
+		count_key(&pair->compare->sides[SIDE_DESTINATION].new_keys, &key->view);
 	report(pair, &difference, FIX_KEY_REPLICATE, &refusal);
 	return rc;
 }
@@ -295,7 +293,7 @@ static int report_coverage(const struct merged_pair *pair, const char *name, enu
 		    "The key can't be replicated while the two clusters have different versions of "
 		    "it. First fix the other differences that are listed for this key");
 	if (rc == 0 && !refusal.code)
-		count_copy(pair->compare, side, &other->view);
+		count_key(&pair->compare->sides[side].new_keys, &other->view);
 	report(pair, &difference, FIX_KEY_REPLICATE, &refusal);
 	return rc;
 }
@@ -465,11 +463,9 @@ int compare_count_missing(const struct merged_pair *pair, struct error *err)
 	if (rc != 0)
 		return rc;
 	rc = compare_check_replication(compare, SIDE_DESTINATION, &key, true, &refusal, err);
-	if (rc == 0 && (!refusal.code || refusal.code == ERR_KEY_LIMIT ||
-			   refusal.cause == CAUSE_USER_ABSENT)) {
-		compare->missing_keys.total++;
-		compare->missing_keys.asymmetric += key.view.class != KEY_CLASS_SECRET;
-	}
+	if (rc == 0 &&
+	    (!refusal.code || refusal.code == ERR_KEY_LIMIT || refusal.cause == CAUSE_USER_ABSENT))
+		count_key(&compare->missing_keys, &key.view);
 	key_object_done(&key);
 	return rc;
 }

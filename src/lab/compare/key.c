@@ -96,9 +96,7 @@ static void compare_material(struct object_pair *pair)
 	    .destination = "not shown",
 	    .fix = FIX_KEY_DELETE,
 	};
-	const struct bytes *a = &pair->a->public_material, *b = &pair->b->public_material;
-	bool same = secret_equal(&pair->a->material, &pair->b->material) && a->len == b->len &&
-		    (a->len == 0 || memcmp(a->data, b->data, a->len) == 0);
+	bool same = compare_has_same_material(pair->a, pair->b);
 
 	if (pair->compare->by_lists)
 		same = pair->exchange->doubt.match != MATCH_DIFFERENT;

@@ -317,6 +317,7 @@ MUST_CHECK int compare_index_keys(struct compare *compare, enum side side, struc
  */
 const struct key_record *compare_record_of(const struct merged_pair *pair, enum side side);
 
+bool compare_has_same_material(const struct key_object *a, const struct key_object *b);
 /* Adds all differences between the two keys in a pair to the result. */
 MUST_CHECK int compare_merged_pair(const struct merged_pair *pair, struct error *err);
 /*

@@ -1,5 +1,6 @@
 /* Which command about a user is next, on the way to making two clusters the same. */
 #include "base/error.h"
+#include "base/text.h"
 #include "lab/compare/private.h"
 
 #include <stdlib.h>
@@ -313,14 +314,11 @@ static void step_to_surplus(const struct user_pair *pair, struct user_step *step
 {
 	const struct compare *compare = pair->compare;
 
-	for (size_t i = 0; i < compare->n_keepers; i++) {
-		if (strcmp(compare->keepers[i], pair->name) == 0) {
-			step->reason = "Deleting this user would also delete the user's keys, and "
-				       "some of those keys are still needed on the destination";
-			return;
-		}
-	}
-	take(step, FIX_USER_DELETE, ALL_KINDS);
+	if (text_is_among(pair->name, compare->keepers, compare->n_keepers))
+		step->reason = "Deleting this user would also delete the user's keys, and "
+			       "some of those keys are still needed on the destination";
+	else
+		take(step, FIX_USER_DELETE, ALL_KINDS);
 }
 
 int compare_find_step(struct user_pair *pair, struct user_step *step, struct error *err)

@@ -48,11 +48,6 @@ static void check_sdk(struct doctor *doctor)
 	}
 }
 
-struct profiles {
-	/* The name of a profile that has credentials, preferably the selected profile. */
-	char name[PROFILE_SIZE];
-};
-
 static bool is_credential(const char *name, const char *value)
 {
 	static const char *const sources[] = {
@@ -64,38 +59,39 @@ static bool is_credential(const char *name, const char *value)
 	       strcmp(value, AWS_DUMMY_KEY) != 0;
 }
 
+/* Stores the name of a profile that has credentials, preferably the selected profile. */
 static void note_profile(void *context, const struct aws_profile_line *line)
 {
-	struct profiles *profiles = context;
+	char *profile = context;
 
 	if (line->name && is_credential(line->name, line->value) &&
-	    (profiles->name[0] == '\0' || line->is_selected))
-		(void)snprintf(profiles->name, sizeof(profiles->name), "%s", line->profile);
+	    (profile[0] == '\0' || line->is_selected))
+		(void)snprintf(profile, PROFILE_SIZE, "%s", line->profile);
 }
 
 static void check_profiles(struct doctor *doctor)
 {
 	const char *key = doctor_variable(doctor, "AWS_ACCESS_KEY_ID");
-	struct profiles profiles = {""};
+	const bool has_key = key && is_credential("aws_access_key_id", key);
+	char profile[PROFILE_SIZE] = "";
 	struct error error = doctor->host->profile_error;
 
 	if (error.code != ERR_OK ||
-	    doctor->host->each_profile_line(note_profile, &profiles, &error) != 0)
+	    doctor->host->each_profile_line(note_profile, profile, &error) != 0)
 		doctor_report(doctor, "aws-profile", DOCTOR_WARNING, "%s", error.text);
-	else if (key && is_credential("aws_access_key_id", key))
+	else if (has_key)
 		doctor_report(doctor, "aws-profile", DOCTOR_WARNING,
 		    "AWS_ACCESS_KEY_ID is set, so the AWS CLI and SDKs will call your real AWS "
 		    "account unless you specify a local endpoint");
-	else if (profiles.name[0] != '\0')
+	else if (profile[0] != '\0')
 		doctor_report(doctor, "aws-profile", DOCTOR_WARNING,
 		    "The AWS profile %s has credentials, so the AWS CLI and SDKs can call your "
 		    "real AWS account unless you specify a local endpoint",
-		    profiles.name);
+		    profile);
 	else
 		doctor_report(doctor, "aws-profile", DOCTOR_OK,
 		    "No AWS credentials were found in profiles or environment variables");
-	if (error.code != ERR_OK || profiles.name[0] != '\0' ||
-	    (key && is_credential("aws_access_key_id", key)))
+	if (error.code != ERR_OK || profile[0] != '\0' || has_key)
 		doctor_append(doctor,
 		    "unset AWS_PROFILE AWS_DEFAULT_PROFILE AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY "
 		    "AWS_SESSION_TOKEN && export AWS_CONFIG_FILE=/dev/null "

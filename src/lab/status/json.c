@@ -12,25 +12,6 @@ bool status_view_has_region(const struct status_view *view, const char *region)
 	return strcmp(view->region, region) == 0;
 }
 
-struct region_summary status_sum_up(const struct status *status, const char *region)
-{
-	struct region_summary summary = {0};
-
-	for (size_t i = 0; i < status->n_clusters; i++) {
-		if (strcmp(status->clusters[i].region, region) != 0)
-			continue;
-		summary.clusters++;
-		summary.clusters_not_ok += status->clusters[i].health != HEALTH_OK;
-	}
-	for (size_t i = 0; i < status->n_backups; i++)
-		summary.backups += strcmp(status->backups[i].region, region) == 0;
-	for (size_t i = 0; i < status->n_kms; i++) {
-		if (strcmp(status->kms[i].region, region) == 0)
-			summary.kms = status->kms[i];
-	}
-	return summary;
-}
-
 static bool status_is_strict(const struct status_view *view)
 {
 	for (size_t i = 0; i < view->status.n_settings; i++) {

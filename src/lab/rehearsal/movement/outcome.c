@@ -241,9 +241,6 @@ static void add_unmoved(struct survey *survey, const struct material *material,
  */
 static bool was_imported(const struct material *material, const struct key_copy *key)
 {
-	if (key->is_preexisting || !key->is_present ||
-	    (key->first->event == TRACE_ADDED && trace_flag(key->first, ATTR_LOCAL)))
-		return false;
 	for (size_t i = 0; i < material->count; i++) {
 		const struct key_copy *at = &material->copies[i];
 
@@ -251,7 +248,7 @@ static bool was_imported(const struct material *material, const struct key_copy 
 		    (at->first->event == TRACE_ADDED && trace_flag(at->first, ATTR_LOCAL)))
 			return false;
 	}
-	return true;
+	return key->is_present;
 }
 
 static void add_imported_key(struct survey *survey, const struct key_copy *key)

@@ -392,18 +392,14 @@ static void put_cluster_and_clones(
 
 static void put_region_head(struct map *map, const char *region)
 {
-	const struct status *status = map->status;
+	const struct region_summary summary = status_sum_up(map->status, region);
 	char backups[STATUS_PAGE_WORDS_SIZE], keys[STATUS_PAGE_WORDS_SIZE];
-	uint64_t n_backups = 0, n_keys = 0;
 
-	for (size_t i = 0; i < status->n_backups; i++)
-		n_backups += strcmp(status->backups[i].region, region) == 0;
-	for (size_t i = 0; i < status->n_kms; i++)
-		n_keys += strcmp(status->kms[i].region, region) == 0 ? status->kms[i].keys : 0;
 	put_text(map, "region-name", GAP + 2, map->y + 21, "%s", region);
 	put_text(map, "dim end", map->layout->width - GAP - 2, map->y + 21, "%s%s%s",
-	    status_page_count(n_backups, "backup", backups), n_keys > 0 ? " · " : "",
-	    n_keys > 0 ? status_page_count(n_keys, "KMS key", keys) : "");
+	    status_page_count(summary.backups, "backup", backups),
+	    summary.kms.keys > 0 ? " · " : "",
+	    summary.kms.keys > 0 ? status_page_count(summary.kms.keys, "KMS key", keys) : "");
 	map->y += REGION_HEAD;
 }
 

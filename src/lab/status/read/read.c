@@ -11,20 +11,24 @@
 #include <string.h>
 
 static const struct {
-	const char *name, *text;
+	const char *name;
+	enum page_tone tone;
+	const char *text;
 } healths[] = {
-    [HEALTH_OK] = {"ok", ""},
-    [HEALTH_NOT_READY] = {"not-ready", "Clients can't use this cluster in its current state"},
-    [HEALTH_NO_HSM] = {"no-hsm", "Clients can't connect, because the cluster has no active HSM"},
-    [HEALTH_UNREACHABLE] = {"unreachable",
+    [HEALTH_OK] = {"ok", PAGE_GOOD, ""},
+    [HEALTH_NOT_READY] = {"not-ready", PAGE_NEUTRAL,
+	"Clients can't use this cluster in its current state"},
+    [HEALTH_NO_HSM] = {"no-hsm", PAGE_BAD,
+	"Clients can't connect, because the cluster has no active HSM"},
+    [HEALTH_UNREACHABLE] = {"unreachable", PAGE_BAD,
 	"Clients can't connect, because every HSM is unreachable"},
-    [HEALTH_IMPAIRED] = {"impaired",
+    [HEALTH_IMPAIRED] = {"impaired", PAGE_WARNING,
 	"Requests might fail or be slow, because a fault was injected into an HSM"},
-    [HEALTH_INCONSISTENT] = {"inconsistent",
+    [HEALTH_INCONSISTENT] = {"inconsistent", PAGE_WARNING,
 	"Some users, keys, or policies are not the same on all HSMs"},
-    [HEALTH_ONE_HSM] = {"one-hsm",
+    [HEALTH_ONE_HSM] = {"one-hsm", PAGE_BAD,
 	"The client can't create or use keys, because fewer than two HSMs are available"},
-    [HEALTH_LOCKED_OUT] = {"locked-out",
+    [HEALTH_LOCKED_OUT] = {"locked-out", PAGE_WARNING,
 	"Some users or applications can't use this cluster because of a critical problem"},
 };
 
@@ -40,13 +44,7 @@ const char *status_health_text(enum status_health health)
 
 enum page_tone status_health_tone(enum status_health health)
 {
-	if (health == HEALTH_OK)
-		return PAGE_GOOD;
-	if (health == HEALTH_NOT_READY)
-		return PAGE_NEUTRAL;
-	return health == HEALTH_NO_HSM || health == HEALTH_UNREACHABLE || health == HEALTH_ONE_HSM
-		   ? PAGE_BAD
-		   : PAGE_WARNING;
+	return healths[health].tone;
 }
 
 bool status_includes(const struct collector *collector, const char *cluster_id)
@@ -56,17 +54,23 @@ bool status_includes(const struct collector *collector, const char *cluster_id)
 	return !wanted || strcmp(wanted, cluster_id) == 0;
 }
 
-static bool uses_region(const struct status *status, const char *region)
+struct region_summary status_sum_up(const struct status *status, const char *region)
 {
-	bool uses = false;
+	struct region_summary summary = {0};
 
-	for (size_t i = 0; !uses && i < status->n_clusters; i++)
-		uses = strcmp(status->clusters[i].region, region) == 0;
-	for (size_t i = 0; !uses && i < status->n_backups; i++)
-		uses = strcmp(status->backups[i].region, region) == 0;
-	for (size_t i = 0; !uses && i < status->n_kms; i++)
-		uses = strcmp(status->kms[i].region, region) == 0;
-	return uses;
+	for (size_t i = 0; i < status->n_clusters; i++) {
+		if (strcmp(status->clusters[i].region, region) != 0)
+			continue;
+		summary.clusters++;
+		summary.clusters_not_ok += status->clusters[i].health != HEALTH_OK;
+	}
+	for (size_t i = 0; i < status->n_backups; i++)
+		summary.backups += strcmp(status->backups[i].region, region) == 0;
+	for (size_t i = 0; i < status->n_kms; i++) {
+		if (strcmp(status->kms[i].region, region) == 0)
+			summary.kms = status->kms[i];
+	}
+	return summary;
 }
 
 static int add_regions(struct collector *collector, struct error *err)
@@ -74,7 +78,9 @@ static int add_regions(struct collector *collector, struct error *err)
 	struct status *status = collector->status;
 
 	for (size_t i = 0; estate_region_at(i); i++) {
-		if (uses_region(status, estate_region_at(i)))
+		const struct region_summary summary = status_sum_up(status, estate_region_at(i));
+
+		if (summary.clusters > 0 || summary.backups > 0 || summary.kms.region[0] != '\0')
 			*POOL_ADD(&status->pool, status->regions, status->n_regions) =
 			    estate_region_at(i);
 	}

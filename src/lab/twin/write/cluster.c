@@ -25,7 +25,7 @@ struct cluster_builder {
 	struct estate *estate;
 	struct listed_cluster *listed;
 	const struct twin_materials *materials;
-	const struct twin_rejections *rejections;
+	struct saved_inventory *twin;
 	struct cluster_row row;
 	/* The first HSM's users and keys, which are then copied to the other HSMs. */
 	struct partition partition;
@@ -206,8 +206,7 @@ static void skip_key(struct cluster_builder *builder, struct listed_key *key, co
 	key->is_omitted = true;
 	builder->listed->n_refused++;
 	(void)snprintf(name, sizeof(name), "key 0x%016" PRIx64, key->view.reference);
-	builder->rejections->report_rejection(
-	    builder->rejections->context, builder->listed, name, reason);
+	reader_gap(builder->twin, builder->listed, name, "%s", reason);
 }
 
 /*
@@ -264,8 +263,8 @@ static int fill_anchors(struct cluster_builder *builder, struct error *err)
 		rc = partition_fill_anchor(
 		    &builder->partition, (unsigned)i + 1, listed->anchors[i], &reason);
 		if (rc != 0 && !error_is_fault((enum error_code)rc)) {
-			builder->rejections->report_rejection(builder->rejections->context, listed,
-			    "a trust anchor", reason_of(&reason));
+			reader_gap(
+			    builder->twin, listed, "a trust anchor", "%s", reason_of(&reason));
 			rc = 0;
 		} else if (rc != 0) {
 			*err = reason;
@@ -307,8 +306,7 @@ static int keep_address(
 	    ip[0] == '\0' ? 0 : store_hsm_by_ip(builder->estate->store, ip, &other, &taken, err);
 
 	if (rc == 0 && taken)
-		builder->rejections->report_rejection(builder->rejections->context, builder->listed,
-		    ip,
+		reader_gap(builder->twin, builder->listed, ip,
 		    "another simulated HSM already uses this IP address, so the new HSM was "
 		    "assigned a different address");
 	else if (rc == 0)
@@ -549,11 +547,11 @@ static int add(struct cluster_builder *builder, const char *clone_of, struct hsm
 }
 
 int twin_write_cluster(struct estate *estate, struct listed_cluster *cluster,
-    const struct twin_materials *materials, const char *clone_of,
-    const struct twin_rejections *rejections, struct error *err)
+    const struct twin_materials *materials, const char *clone_of, struct saved_inventory *twin,
+    struct error *err)
 {
 	struct cluster_builder builder = {
-	    .estate = estate, .listed = cluster, .materials = materials, .rejections = rejections};
+	    .estate = estate, .listed = cluster, .materials = materials, .twin = twin};
 	struct hsm_identity identity = HSM_IDENTITY_INIT;
 	int rc = clone_of ? 0 : hsm_identity_make(estate, cluster->mode, &identity, err);
 

@@ -31,25 +31,15 @@ MUST_CHECK int twin_make_materials(struct estate *estate, struct saved_inventory
     struct twin_materials *materials, struct error *err);
 
 /*
- * A callback that reports anything that the simulated HSMs reject while a cluster's twin is
- * created, such as an unsupported key.
- */
-struct twin_rejections {
-	void (*report_rejection)(void *context, const struct listed_cluster *cluster,
-	    const char *what, const char *reason);
-	void *context;
-};
-
-/*
  * Creates a cluster with its HSMs and backups in the estate's current Region. If the cluster has no
  * ID, one is generated. If the cluster is a clone of one that was already created, 'clone_of' is
  * that cluster's ID. Otherwise, it is NULL.
  *
- * Items that the HSMs reject are skipped and reported to 'rejections'. Returns ERR_LAB if the
+ * Items that the HSMs reject are skipped and recorded as gaps in 'twin'. Returns ERR_LAB if the
  * cluster already exists.
  */
 MUST_CHECK int twin_write_cluster(struct estate *estate, struct listed_cluster *cluster,
-    const struct twin_materials *materials, const char *clone_of,
-    const struct twin_rejections *rejections, struct error *err);
+    const struct twin_materials *materials, const char *clone_of, struct saved_inventory *twin,
+    struct error *err);
 
 #endif

@@ -36,12 +36,6 @@ struct twin_builder {
 	size_t n_files;
 };
 
-static void report_rejection(
-    void *context, const struct listed_cluster *cluster, const char *what, const char *reason)
-{
-	reader_gap(context, cluster, what, "%s", reason);
-}
-
 /* Remembers a file so that it can be removed on failure. Takes ownership of 'path'. */
 static int keep_file(struct twin_builder *builder, char *path, struct error *err)
 {
@@ -150,7 +144,6 @@ static const char *find_clone(
 static int make_cluster(
     struct twin_builder *builder, struct listed_cluster *cluster, struct error *err)
 {
-	const struct twin_rejections rejections = {report_rejection, builder->twin};
 	struct lab lab = *builder->lab;
 	char *ca_file = NULL;
 	int rc;
@@ -161,7 +154,7 @@ static int make_cluster(
 		rc = raise_quotas(lab.estate, cluster->n_hsms, err);
 	if (rc == 0)
 		rc = twin_write_cluster(lab.estate, cluster, &builder->materials,
-		    find_clone(builder->twin, cluster), &rejections, err);
+		    find_clone(builder->twin, cluster), builder->twin, err);
 	if (rc == 0 && builder->twin->pool.failed)
 		rc = error_raise(err, ERR_MEMORY);
 	if (rc == 0)
