@@ -36,6 +36,23 @@ static void fill(struct command_context *context, struct reply *reply)
 		    "CLOUDHSM_PIN.");
 }
 
+static int log_in_with_mfa(struct command_context *context, const struct args *args,
+    const struct secret *password, struct error *err)
+{
+	const struct app *app = context->app;
+	const char *token = args_text(args, OPT_TOKEN);
+	char *path = NULL;
+	int rc = mfa_ask(app->connection, token, err);
+
+	if (rc == 0)
+		rc = signed_token_ask(context, token, &path, err);
+	if (rc == 0)
+		rc = mfa_login(app->connection, args_text(args, OPT_USERNAME),
+		    option_role(args, OPT_ROLE), password, path, err);
+	free(path);
+	return rc;
+}
+
 static int run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
 {
@@ -47,7 +64,9 @@ static int run(struct command_context *context, const struct args *args, struct 
 	if (connection_role(app->connection) != ROLE_NONE)
 		return error_raise(err, ERR_ALREADY_LOGGED_IN);
 	rc = option_password(context, args, OPT_PASSWORD, ASK_ONCE, &password, err);
-	if (rc == 0)
+	if (rc == 0 && args_has_by_name(args, "token"))
+		rc = log_in_with_mfa(context, args, &password, err);
+	else if (rc == 0)
 		rc = client_login(app->connection, args_text(args, OPT_USERNAME),
 		    option_role(args, OPT_ROLE), &password, err);
 	secret_done(&password);
@@ -105,32 +124,6 @@ static int check_mfa(const struct args *args, struct error *err)
 	return 0;
 }
 
-static int run_mfa(struct command_context *context, const struct args *args, struct reply *reply,
-    struct error *err)
-{
-	const struct app *app = context->app;
-	const char *token = args_text(args, OPT_TOKEN);
-	struct secret password = SECRET_INIT;
-	char *path = NULL;
-	int rc;
-
-	if (connection_role(app->connection) != ROLE_NONE)
-		return error_raise(err, ERR_ALREADY_LOGGED_IN);
-	rc = option_password(context, args, OPT_PASSWORD, ASK_ONCE, &password, err);
-	if (rc == 0)
-		rc = mfa_ask(app->connection, token, err);
-	if (rc == 0)
-		rc = signed_token_ask(context, token, &path, err);
-	if (rc == 0)
-		rc = mfa_login(app->connection, args_text(args, OPT_USERNAME),
-		    option_role(args, OPT_ROLE), &password, path, err);
-	free(path);
-	secret_done(&password);
-	if (rc == 0)
-		fill(context, reply);
-	return rc;
-}
-
 const struct command command_login_mfa_token_sign = {
     .path = "login mfa-token-sign",
     .summary = "Login with token-sign mfa",
@@ -160,5 +153,5 @@ const struct command command_login_mfa_token_sign = {
     .reply = &user_reply,
     .needs = NEEDS_CLUSTER | IS_NO_REQUEST,
     .check = check_mfa,
-    .run = run_mfa,
+    .run = run,
 };

@@ -36,16 +36,8 @@ enum option {
 static const struct option_choice formats[] = {FORMATS_BASIC};
 
 static const struct option_spec options[] = {
-    [OPT_CLUSTER_ID] =
-	{
-	    .name = "cluster-id",
-	    .positional = "CLUSTER",
-	    .complete = complete_cluster_names,
-	    .type = OPTION_STRING,
-	    .help = "The ID or name of the cluster whose audit logs you want to print",
-	    .flags = OPTION_NOT_EMPTY,
-	    .default_text = ONLY_CLUSTER,
-	},
+    [OPT_CLUSTER_ID] = CLUSTER_CHOICE_OPTION(
+	"The ID or name of the cluster whose audit logs you want to print", ONLY_CLUSTER),
     [OPT_HSM_ID] =
 	{
 	    .name = "hsm-id",

@@ -128,16 +128,16 @@ static int run_reset(struct command_context *context, const struct args *args UN
 	"'seconds-ahead' output field shows how far the simulated clock is ahead of the system " \
 	"clock, and is negative if the simulated clock is behind."
 
+#define CLOCK_COMMAND(function)                                                                    \
+	.reply = &answer, .style = ANSWER_FIELDS, .needs = NEEDS_ESTATE, .run = (function)
+
 const struct command command_clock = {
     .path = "clock",
     .summary = "Show or change the simulated time",
     .description = "Without a subcommand, shows the current simulated time, as 'localhsm clock "
 		   "show' does.",
     EXAMPLES({{"Show the simulated time", "clock"}}),
-    .reply = &answer,
-    .style = ANSWER_FIELDS,
-    .needs = NEEDS_ESTATE,
-    .run = run_show,
+    CLOCK_COMMAND(run_show),
 };
 
 const struct command command_clock_show = {
@@ -145,10 +145,7 @@ const struct command command_clock_show = {
     .summary = "Show the current simulated time",
     .description = "Shows the current simulated time, in UTC.\n\n" WHAT_IT_RULES,
     EXAMPLES({{"Show the simulated time", "clock show"}}),
-    .reply = &answer,
-    .style = ANSWER_FIELDS,
-    .needs = NEEDS_ESTATE,
-    .run = run_show,
+    CLOCK_COMMAND(run_show),
 };
 
 const struct command command_clock_set = {
@@ -167,11 +164,8 @@ const struct command command_clock_set = {
 		   "expired.\n\n" WHAT_IT_RULES,
     OPTIONS(set_options),
     EXAMPLES({{"Set the clock to midnight on December 1, 2026", "clock set --time 2026-12-01"}}),
-    .reply = &answer,
-    .style = ANSWER_FIELDS,
-    .needs = NEEDS_ESTATE,
+    CLOCK_COMMAND(run_set),
     .check = check_set,
-    .run = run_set,
 };
 
 const struct command command_clock_advance = {
@@ -186,11 +180,8 @@ const struct command command_clock_advance = {
 	 "expire",
 	    "clock advance --by 10m"},
     }),
-    .reply = &answer,
-    .style = ANSWER_FIELDS,
-    .needs = NEEDS_ESTATE,
+    CLOCK_COMMAND(run_advance),
     .check = check_advance,
-    .run = run_advance,
 };
 
 const struct command command_clock_reset = {
@@ -201,8 +192,5 @@ const struct command command_clock_reset = {
 		   "for operations in progress doesn't change. The dates shown in API responses "
 		   "aren't adjusted.\n\n" WHAT_IT_RULES,
     EXAMPLES({{"Reset the simulated clock to the system time", "clock reset"}}),
-    .reply = &answer,
-    .style = ANSWER_FIELDS,
-    .needs = NEEDS_ESTATE,
-    .run = run_reset,
+    CLOCK_COMMAND(run_reset),
 };

@@ -2,13 +2,22 @@
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_CLUSTER_CHOICE_H
 #define LOCALHSM_COMMANDS_LOCALHSM_CLUSTER_CHOICE_H
 
+#include "cli/command.h"
+#include "commands/common/complete.h"
 #include "localhsm/cluster-name.h"
 
 struct args;
-struct command_context;
 
 /* The default value that the help shows for a cluster ID option. */
 #define ONLY_CLUSTER "the existing cluster, if there is only one"
+
+/* Defines --cluster-id, which can also be positional. 'otherwise' is its default, or NULL. */
+#define CLUSTER_CHOICE_OPTION(text, otherwise)                                                     \
+	{                                                                                          \
+		.name = "cluster-id", .positional = "CLUSTER", .type = OPTION_STRING,              \
+		.flags = OPTION_NOT_EMPTY, .complete = complete_cluster_names, .help = (text),     \
+		.default_text = (otherwise),                                                       \
+	}
 
 /*
  * Determines the ID of the cluster to use. On entry, *cluster_id is a cluster ID, a cluster name,

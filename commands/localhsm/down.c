@@ -5,7 +5,6 @@
 #include "cli/args.h"
 #include "cli/interrupt.h"
 #include "cli/reply.h"
-#include "commands/common/complete.h"
 #include "commands/common/roles.h"
 #include "commands/localhsm/app.h"
 #include "commands/localhsm/cluster-choice.h"
@@ -21,13 +20,8 @@
 enum option { OPT_CLUSTER_ID, OPT_YES };
 
 static const struct option_spec options[] = {
-    [OPT_CLUSTER_ID] = {.name = "cluster-id",
-	.positional = "CLUSTER",
-	.type = OPTION_STRING,
-	.flags = OPTION_NOT_EMPTY,
-	.complete = complete_cluster_names,
-	.default_text = ONLY_CLUSTER,
-	.help = "The ID or name of the cluster to delete, in any Region"},
+    [OPT_CLUSTER_ID] = CLUSTER_CHOICE_OPTION(
+	"The ID or name of the cluster to delete, in any Region", ONLY_CLUSTER),
     [OPT_YES] = {.name = "yes",
 	.type = OPTION_FLAG,
 	.help = "Don't ask for confirmation. You must specify this option if standard input is not "

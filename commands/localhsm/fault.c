@@ -56,15 +56,8 @@ static const struct option_spec set_options[] = {
 	    .help = "The type of fault",
 	    .flags = OPTION_REQUIRED,
 	},
-    [OPT_CLUSTER_ID] =
-	{
-	    .name = "cluster-id",
-	    .positional = "CLUSTER",
-	    .complete = complete_cluster_names,
-	    .type = OPTION_STRING,
-	    .help = "Inject the fault into all HSMs in the cluster with this ID or name",
-	    .flags = OPTION_NOT_EMPTY,
-	},
+    [OPT_CLUSTER_ID] = CLUSTER_CHOICE_OPTION(
+	"Inject the fault into all HSMs in the cluster with this ID or name", NULL),
     [OPT_REQUESTS] =
 	{
 	    .name = "requests",
@@ -100,15 +93,8 @@ static const struct option_spec clear_options[] = {
 	    CHOICES(kinds),
 	    .help = "Clear only faults of this type. By default, all types are cleared",
 	},
-    [OPT_CLUSTER_ID] =
-	{
-	    .name = "cluster-id",
-	    .positional = "CLUSTER",
-	    .complete = complete_cluster_names,
-	    .type = OPTION_STRING,
-	    .help = "Clear only the faults in the cluster with this ID or name",
-	    .flags = OPTION_NOT_EMPTY,
-	},
+    [OPT_CLUSTER_ID] = CLUSTER_CHOICE_OPTION(
+	"Clear only the faults in the cluster with this ID or name", NULL),
 };
 
 static const struct reply_node set_answer = OBJECT_OF({

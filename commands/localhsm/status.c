@@ -10,6 +10,7 @@
 #include "commands/common/complete.h"
 #include "commands/common/roles.h"
 #include "commands/localhsm/app.h"
+#include "commands/localhsm/cluster-choice.h"
 #include "commands/localhsm/leftover.h"
 #include "commands/localhsm/output.h"
 #include "commands/localhsm/sharing.h"
@@ -31,12 +32,8 @@ enum option { OPT_CLUSTER_ID, OPT_REGION, OPT_ALL, OPT_OUTPUT, OPT_SAVE };
 static const struct option_choice formats[] = {FORMATS_BASIC, FORMAT_HTML};
 
 static const struct option_spec options[] = {
-    [OPT_CLUSTER_ID] = {.name = "cluster-id",
-	.positional = "CLUSTER",
-	.complete = complete_cluster_names,
-	.type = OPTION_STRING,
-	.flags = OPTION_NOT_EMPTY,
-	.help = "Show only the cluster with this ID or name, which can be in any Region"},
+    [OPT_CLUSTER_ID] = CLUSTER_CHOICE_OPTION(
+	"Show only the cluster with this ID or name, which can be in any Region", NULL),
     [OPT_REGION] = {.name = "region",
 	.complete = complete_regions,
 	.type = OPTION_STRING,

@@ -88,37 +88,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	return rc;
 }
 
-static const struct option_spec ecdsa_options[] = {
-    CRYPTO_SIGN_OPTIONS,
-    SIGN_ECDSA_OPTIONS(OPT_OWN),
-};
-
-static const struct option_spec ed25519_options[] = {
-    CRYPTO_SIGN_OPTIONS,
-};
-
-static const struct option_spec ed25519ph_options[] = {
-    CRYPTO_SIGN_OPTIONS,
-    SIGN_ED25519PH_OPTIONS(OPT_OWN),
-};
-
-static const struct option_spec ml_dsa_options[] = {
-    CRYPTO_SIGN_OPTIONS,
-    SIGN_ML_DSA_OPTIONS(OPT_OWN),
-};
-
-static const struct option_spec rsa_pkcs_options[] = {
-    CRYPTO_SIGN_OPTIONS,
-    SIGN_RSA_PKCS_OPTIONS(OPT_OWN),
-};
-
-static const struct option_spec rsa_pkcs_pss_options[] = {
-    CRYPTO_SIGN_OPTIONS,
-    SIGN_RSA_PKCS_PSS_OPTIONS(OPT_OWN),
-};
-
-#define SIGN_COMMAND(mechanism, option_table)                                                      \
-	OPTIONS(option_table),                                                                     \
+#define SIGN_COMMAND(mechanism)                                                                    \
 	.needs = NEEDS_CLUSTER | NEEDS_LOGIN, .roles = BY_CRYPTO_USER,                             \
 	.data = &(const enum sign_mechanism){mechanism},                                           \
 	.reply = &crypto_sign_reply, .check = check, .run = run
@@ -155,7 +125,8 @@ const struct command command_crypto_sign_ecdsa = {
 	    "--data-type "
 	    "digest --data-path message.sha256"},
     }),
-    SIGN_COMMAND(SIGN_ECDSA, ecdsa_options),
+    OPTIONS_OF(CRYPTO_SIGN_OPTIONS, SIGN_ECDSA_OPTIONS(OPT_OWN)),
+    SIGN_COMMAND(SIGN_ECDSA),
 };
 
 const struct command command_crypto_sign_ed25519 = {
@@ -174,7 +145,8 @@ const struct command command_crypto_sign_ed25519 = {
 	{"Sign a short base64-encoded message",
 	    "crypto sign ed25519 --key-filter attr.label=ed-priv --data aGVsbG8="},
     }),
-    SIGN_COMMAND(SIGN_ED25519, ed25519_options),
+    OPTIONS_OF(CRYPTO_SIGN_OPTIONS),
+    SIGN_COMMAND(SIGN_ED25519),
 };
 
 const struct command command_crypto_sign_ed25519ph = {
@@ -198,7 +170,8 @@ const struct command command_crypto_sign_ed25519ph = {
 	    "crypto sign ed25519ph --key-filter attr.label=ed-priv --data-type digest "
 	    "--hash-function sha512 --data-path message.sha512"},
     }),
-    SIGN_COMMAND(SIGN_ED25519PH, ed25519ph_options),
+    OPTIONS_OF(CRYPTO_SIGN_OPTIONS, SIGN_ED25519PH_OPTIONS(OPT_OWN)),
+    SIGN_COMMAND(SIGN_ED25519PH),
 };
 
 const struct command command_crypto_sign_ml_dsa = {
@@ -228,7 +201,8 @@ const struct command command_crypto_sign_ml_dsa = {
 	    "crypto sign ml-dsa --key-filter attr.label=ml-dsa-priv --data-type external-mu "
 	    "--hash-function shake256 --data-path message.mu"},
     }),
-    SIGN_COMMAND(SIGN_ML_DSA, ml_dsa_options),
+    OPTIONS_OF(CRYPTO_SIGN_OPTIONS, SIGN_ML_DSA_OPTIONS(OPT_OWN)),
+    SIGN_COMMAND(SIGN_ML_DSA),
 };
 
 const struct command command_crypto_sign_rsa_pkcs = {
@@ -254,7 +228,8 @@ const struct command command_crypto_sign_rsa_pkcs = {
 	    "crypto sign rsa-pkcs --key-filter attr.label=rsa-priv --hash-function sha256 "
 	    "--data-type digest --data-path message.info"},
     }),
-    SIGN_COMMAND(SIGN_RSA_PKCS, rsa_pkcs_options),
+    OPTIONS_OF(CRYPTO_SIGN_OPTIONS, SIGN_RSA_PKCS_OPTIONS(OPT_OWN)),
+    SIGN_COMMAND(SIGN_RSA_PKCS),
 };
 
 const struct command command_crypto_sign_rsa_pkcs_pss = {
@@ -281,5 +256,6 @@ const struct command command_crypto_sign_rsa_pkcs_pss = {
 	    "--mgf "
 	    "mgf1-sha256 --salt-length 32 --data-type digest --data-path message.sha256"},
     }),
-    SIGN_COMMAND(SIGN_RSA_PKCS_PSS, rsa_pkcs_pss_options),
+    OPTIONS_OF(CRYPTO_SIGN_OPTIONS, SIGN_RSA_PKCS_PSS_OPTIONS(OPT_OWN)),
+    SIGN_COMMAND(SIGN_RSA_PKCS_PSS),
 };

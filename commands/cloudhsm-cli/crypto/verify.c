@@ -88,37 +88,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	return rc;
 }
 
-static const struct option_spec ecdsa_options[] = {
-    CRYPTO_VERIFY_OPTIONS,
-    SIGN_ECDSA_OPTIONS(OPT_OWN),
-};
-
-static const struct option_spec ed25519_options[] = {
-    CRYPTO_VERIFY_OPTIONS,
-};
-
-static const struct option_spec ed25519ph_options[] = {
-    CRYPTO_VERIFY_OPTIONS,
-    SIGN_ED25519PH_OPTIONS(OPT_OWN),
-};
-
-static const struct option_spec ml_dsa_options[] = {
-    CRYPTO_VERIFY_OPTIONS,
-    SIGN_ML_DSA_OPTIONS(OPT_OWN),
-};
-
-static const struct option_spec rsa_pkcs_options[] = {
-    CRYPTO_VERIFY_OPTIONS,
-    SIGN_RSA_PKCS_OPTIONS(OPT_OWN),
-};
-
-static const struct option_spec rsa_pkcs_pss_options[] = {
-    CRYPTO_VERIFY_OPTIONS,
-    SIGN_RSA_PKCS_PSS_OPTIONS(OPT_OWN),
-};
-
-#define VERIFY_COMMAND(mechanism, option_table)                                                    \
-	OPTIONS(option_table),                                                                     \
+#define VERIFY_COMMAND(mechanism)                                                                  \
 	.needs = NEEDS_CLUSTER | NEEDS_LOGIN, .roles = BY_CRYPTO_USER,                             \
 	.data = &(const enum sign_mechanism){mechanism},                                           \
 	.reply = &message_reply, .check = check, .run = run
@@ -147,7 +117,8 @@ const struct command command_crypto_verify_ecdsa = {
 	    "crypto verify ecdsa --key-filter attr.label=sign-pub --hash-function sha256 "
 	    "--data-type digest --data-path message.sha256 --signature-path message.ecdsa"},
     }),
-    VERIFY_COMMAND(SIGN_ECDSA, ecdsa_options),
+    OPTIONS_OF(CRYPTO_VERIFY_OPTIONS, SIGN_ECDSA_OPTIONS(OPT_OWN)),
+    VERIFY_COMMAND(SIGN_ECDSA),
 };
 
 const struct command command_crypto_verify_ed25519 = {
@@ -167,7 +138,8 @@ const struct command command_crypto_verify_ed25519 = {
 	    "crypto verify ed25519 --key-filter attr.curve=ed25519 attr.class=public-key "
 	    "--data-path message.txt --signature-path message.ed25519"},
     }),
-    VERIFY_COMMAND(SIGN_ED25519, ed25519_options),
+    OPTIONS_OF(CRYPTO_VERIFY_OPTIONS),
+    VERIFY_COMMAND(SIGN_ED25519),
 };
 
 const struct command command_crypto_verify_ed25519ph = {
@@ -191,7 +163,8 @@ const struct command command_crypto_verify_ed25519ph = {
 	    "crypto verify ed25519ph --key-filter attr.label=ed-pub --data-type digest "
 	    "--hash-function sha512 --data-path message.sha512 --signature-path message.ed25519ph"},
     }),
-    VERIFY_COMMAND(SIGN_ED25519PH, ed25519ph_options),
+    OPTIONS_OF(CRYPTO_VERIFY_OPTIONS, SIGN_ED25519PH_OPTIONS(OPT_OWN)),
+    VERIFY_COMMAND(SIGN_ED25519PH),
 };
 
 const struct command command_crypto_verify_ml_dsa = {
@@ -214,7 +187,8 @@ const struct command command_crypto_verify_ml_dsa = {
 	    "crypto verify ml-dsa --key-filter attr.label=ml-dsa-pub --data-type external-mu "
 	    "--hash-function shake256 --data-path message.mu --signature-path message.ml-dsa"},
     }),
-    VERIFY_COMMAND(SIGN_ML_DSA, ml_dsa_options),
+    OPTIONS_OF(CRYPTO_VERIFY_OPTIONS, SIGN_ML_DSA_OPTIONS(OPT_OWN)),
+    VERIFY_COMMAND(SIGN_ML_DSA),
 };
 
 const struct command command_crypto_verify_rsa_pkcs = {
@@ -236,7 +210,8 @@ const struct command command_crypto_verify_rsa_pkcs = {
 	    "crypto verify rsa-pkcs --key-filter attr.label=rsa-pub --hash-function sha256 "
 	    "--data-type digest --data-path message.info --signature-path message.rsa"},
     }),
-    VERIFY_COMMAND(SIGN_RSA_PKCS, rsa_pkcs_options),
+    OPTIONS_OF(CRYPTO_VERIFY_OPTIONS, SIGN_RSA_PKCS_OPTIONS(OPT_OWN)),
+    VERIFY_COMMAND(SIGN_RSA_PKCS),
 };
 
 const struct command command_crypto_verify_rsa_pkcs_pss = {
@@ -260,5 +235,6 @@ const struct command command_crypto_verify_rsa_pkcs_pss = {
 	    "--mgf mgf1-sha256 --salt-length 32 --data-type digest --data-path message.sha256 "
 	    "--signature-path message.pss"},
     }),
-    VERIFY_COMMAND(SIGN_RSA_PKCS_PSS, rsa_pkcs_pss_options),
+    OPTIONS_OF(CRYPTO_VERIFY_OPTIONS, SIGN_RSA_PKCS_PSS_OPTIONS(OPT_OWN)),
+    VERIFY_COMMAND(SIGN_RSA_PKCS_PSS),
 };

@@ -139,6 +139,11 @@ static int run(struct command_context *context, const struct args *args, struct 
 	return 0;
 }
 
+#define KEY_PAIR_COMMAND(n_own, read_spec)                                                         \
+	.needs = NEEDS_CLUSTER | NEEDS_LOGIN, .roles = BY_CRYPTO_USER,                             \
+	.data = &(const struct key_pair_kind){n_own, read_spec},                                   \
+	.reply = &key_pair_reply, .check = check, .run = run
+
 enum ec_option { OPT_CURVE = OPT_OWN, EC_OPTIONS = 1 };
 
 static const struct option_choice curves[] = {
@@ -202,12 +207,7 @@ const struct command command_key_generate_asymmetric_pair_ec = {
 	    "key generate-asymmetric-pair ec --public-label code-pub --private-label code-priv "
 	    "--curve ed25519 --public-attributes verify=true --private-attributes sign=true"},
     }),
-    .reply = &key_pair_reply,
-    .needs = NEEDS_CLUSTER | NEEDS_LOGIN,
-    .roles = BY_CRYPTO_USER,
-    .data = &(const struct key_pair_kind){EC_OPTIONS, read_ec_spec},
-    .check = check,
-    .run = run,
+    KEY_PAIR_COMMAND(EC_OPTIONS, read_ec_spec),
 };
 
 enum ml_dsa_option { OPT_MLDSA_ALGORITHM = OPT_OWN, ML_DSA_OPTIONS = 1 };
@@ -263,12 +263,7 @@ const struct command command_key_generate_asymmetric_pair_ml_dsa = {
 	    "--mldsa-algorithm ML-DSA-87 --public-attributes verify=true --private-attributes "
 	    "sign=true --share-crypto-users bob"},
     }),
-    .reply = &key_pair_reply,
-    .needs = NEEDS_CLUSTER | NEEDS_LOGIN,
-    .roles = BY_CRYPTO_USER,
-    .data = &(const struct key_pair_kind){ML_DSA_OPTIONS, read_ml_dsa_spec},
-    .check = check,
-    .run = run,
+    KEY_PAIR_COMMAND(ML_DSA_OPTIONS, read_ml_dsa_spec),
 };
 
 enum rsa_option { OPT_MODULUS_SIZE_BITS = OPT_OWN, OPT_PUBLIC_EXPONENT, RSA_OPTIONS = 2 };
@@ -331,11 +326,6 @@ const struct command command_key_generate_asymmetric_pair_rsa = {
 	    "--modulus-size-bits 4096 --public-exponent 65537 --public-attributes verify=true "
 	    "--private-attributes sign=true extractable=false"},
     }),
-    .reply = &key_pair_reply,
-    .needs = NEEDS_CLUSTER | NEEDS_LOGIN,
-    .roles = BY_CRYPTO_USER,
-    .data = &(const struct key_pair_kind){RSA_OPTIONS, read_rsa_spec},
-    .check = check,
+    KEY_PAIR_COMMAND(RSA_OPTIONS, read_rsa_spec),
     .progress = "Generating the key pair",
-    .run = run,
 };

@@ -4,7 +4,6 @@
 #include "base/error.h"
 #include "cli/args.h"
 #include "commands/cloudhsm-cli/advice/advice.h"
-#include "commands/cloudhsm-cli/advice/advice.h"
 #include "commands/cloudhsm-cli/app.h"
 #include "commands/cloudhsm-cli/key/mechanism.h"
 #include "commands/cloudhsm-cli/key/reply.h"
@@ -139,10 +138,25 @@ static const struct {
     {KEY_RSA, KEY_CLASS_PRIVATE},
 };
 
+static int check_iv(const struct args *args, struct error *err)
+{
+	const char *iv = args_text(args, OPT_IV);
+
+	if (strlen(iv) != strlen("0x") + (size_t)2 * WRAP_IV_LEN)
+		return error_raisef(err, ERR_USAGE,
+		    "invalid value '%s' for '--iv <IV>': it must be %d bytes, written as 0x "
+		    "followed by %d hexadecimal digits",
+		    iv, WRAP_IV_LEN, 2 * WRAP_IV_LEN);
+	return 0;
+}
+
 static int check(const struct args *args, struct error *err)
 {
-	int rc = option_filter_check(args, OPT_FILTER, err);
+	const enum wrap_mechanism *mechanism = args_data(args);
+	int rc = *mechanism == WRAP_AES_GCM ? check_iv(args, err) : 0;
 
+	if (rc == 0)
+		rc = option_filter_check(args, OPT_FILTER, err);
 	if (rc == 0)
 		rc = option_attributes_check(args, OPT_ATTRIBUTES, err);
 	return rc;
@@ -260,19 +274,7 @@ static const struct option_spec rsa_options[] = {
 	OPTIONS(option_table),                                                                     \
 	.needs = NEEDS_CLUSTER | NEEDS_LOGIN, .roles = BY_CRYPTO_USER,                             \
 	.data = &(const enum wrap_mechanism){mechanism},                                           \
-	.reply = &key_reply, .run = run
-
-static int check_with_iv(const struct args *args, struct error *err)
-{
-	const char *iv = args_text(args, OPT_IV);
-
-	if (strlen(iv) != strlen("0x") + (size_t)2 * WRAP_IV_LEN)
-		return error_raisef(err, ERR_USAGE,
-		    "invalid value '%s' for '--iv <IV>': it must be %d bytes, written as 0x "
-		    "followed by %d hexadecimal digits",
-		    iv, WRAP_IV_LEN, 2 * WRAP_IV_LEN);
-	return check(args, err);
-}
+	.reply = &key_reply, .check = check, .run = run
 
 const struct command command_key_unwrap_aes_gcm = {
     .path = "key unwrap aes-gcm",
@@ -294,7 +296,6 @@ const struct command command_key_unwrap_aes_gcm = {
 	    "wrapped-gcm.bin --attributes decrypt=true extractable=false"},
     }),
     UNWRAP_COMMAND(WRAP_AES_GCM, gcm_iv_options),
-    .check = check_with_iv,
 };
 
 const struct command command_key_unwrap_aes_no_pad = {
@@ -315,7 +316,6 @@ const struct command command_key_unwrap_aes_no_pad = {
 	    "extractable=false"},
     }),
     UNWRAP_COMMAND(WRAP_AES_NO_PAD, aes_options),
-    .check = check,
 };
 
 const struct command command_key_unwrap_aes_pkcs5_pad = {
@@ -339,7 +339,6 @@ const struct command command_key_unwrap_aes_pkcs5_pad = {
 	    "extractable=false"},
     }),
     UNWRAP_COMMAND(WRAP_AES_PKCS5_PAD, aes_options),
-    .check = check,
 };
 
 const struct command command_key_unwrap_aes_zero_pad = {
@@ -360,7 +359,6 @@ const struct command command_key_unwrap_aes_zero_pad = {
 	    "extractable=false"},
     }),
     UNWRAP_COMMAND(WRAP_AES_ZERO_PAD, aes_options),
-    .check = check,
 };
 
 const struct command command_key_unwrap_cloudhsm_aes_gcm = {
@@ -381,7 +379,6 @@ const struct command command_key_unwrap_cloudhsm_aes_gcm = {
 	    "--attributes decrypt=true extractable=false"},
     }),
     UNWRAP_COMMAND(WRAP_CLOUDHSM_AES_GCM, gcm_options),
-    .check = check,
 };
 
 const struct command command_key_unwrap_rsa_aes = {
@@ -409,7 +406,6 @@ const struct command command_key_unwrap_rsa_aes = {
 	    "--attributes decrypt=true extractable=false"},
     }),
     UNWRAP_COMMAND(WRAP_RSA_AES, oaep_options),
-    .check = check,
 };
 
 const struct command command_key_unwrap_rsa_oaep = {
@@ -429,7 +425,6 @@ const struct command command_key_unwrap_rsa_oaep = {
 	    "mgf1-sha256 --key-type-class aes --label data-copy --data-path wrapped-oaep.bin"},
     }),
     UNWRAP_COMMAND(WRAP_RSA_OAEP, oaep_options),
-    .check = check,
 };
 
 const struct command command_key_unwrap_rsa_pkcs = {
@@ -448,5 +443,4 @@ const struct command command_key_unwrap_rsa_pkcs = {
 	    "data-copy --data-path wrapped-pkcs.bin"},
     }),
     UNWRAP_COMMAND(WRAP_RSA_PKCS, rsa_options),
-    .check = check,
 };

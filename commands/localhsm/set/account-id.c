@@ -2,7 +2,6 @@
 #include "commands/localhsm/commands.h"
 
 #include "cli/args.h"
-#include "cli/reply.h"
 #include "commands/localhsm/app.h"
 #include "commands/localhsm/set/show.h"
 #include "localhsm/resource.h"
@@ -27,12 +26,9 @@ static int run(struct command_context *context, const struct args *args, struct 
 	rc = host_open_estate(&app->host, true, err);
 	if (rc == 0)
 		rc = estate_set_account(app->host.estate, account, err);
-	if (rc != 0)
-		return rc;
-	reply_object(reply, NULL);
-	reply_string(reply, "account-id", account);
-	reply_end(reply);
-	return 0;
+	if (rc == 0)
+		setting_reply_fill(reply, "account-id", account);
+	return rc;
 }
 
 const struct command command_set_account_id = {

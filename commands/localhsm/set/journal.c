@@ -2,7 +2,6 @@
 #include "commands/localhsm/commands.h"
 
 #include "base/error.h"
-#include "cli/reply.h"
 #include "commands/common/roles.h"
 #include "commands/localhsm/app.h"
 #include "commands/localhsm/set/show.h"
@@ -11,12 +10,9 @@
 
 static int show(int rc, const char *state, struct reply *reply)
 {
-	if (rc != 0)
-		return rc;
-	reply_object(reply, NULL);
-	reply_string(reply, "journal", state);
-	reply_end(reply);
-	return 0;
+	if (rc == 0)
+		setting_reply_fill(reply, "journal", state);
+	return rc;
 }
 
 static int run_on(struct command_context *context, const struct args *args UNUSED,

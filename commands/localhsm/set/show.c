@@ -18,6 +18,13 @@ int setting_open_estate(struct command_context *context, struct error *err)
 	return 0;
 }
 
+void setting_reply_fill(struct reply *reply, const char *name, const char *value)
+{
+	reply_object(reply, NULL);
+	reply_string(reply, name, value);
+	reply_end(reply);
+}
+
 int setting_show(
     struct command_context *context, const char *name, struct reply *reply, struct error *err)
 {
@@ -27,12 +34,9 @@ int setting_show(
 
 	if (rc == 0)
 		rc = estate_get_setting(app->host.estate, name, value, err);
-	if (rc != 0)
-		return rc;
-	reply_object(reply, NULL);
-	reply_string(reply, name, value);
-	reply_end(reply);
-	return 0;
+	if (rc == 0)
+		setting_reply_fill(reply, name, value);
+	return rc;
 }
 
 static int run(struct command_context *context, const struct args *args, struct reply *reply,

@@ -19,7 +19,8 @@ struct host;
  * host.estate NULL.
  */
 MUST_CHECK int setting_open_estate(struct command_context *context, struct error *err);
-/* Writes the setting's value to 'reply', as an object with a single field named 'name'. */
+/* These functions write a setting's value to 'reply', as an object with the one field 'name'. */
+void setting_reply_fill(struct reply *reply, const char *name, const char *value);
 MUST_CHECK int setting_show(
     struct command_context *context, const char *name, struct reply *reply, struct error *err);
 

@@ -5,7 +5,6 @@
 #include "commands/localhsm/commands.h"
 
 #include "cli/args.h"
-#include "cli/reply.h"
 #include "commands/common/roles.h"
 #include "commands/localhsm/app.h"
 #include "commands/localhsm/set/show.h"
@@ -22,12 +21,9 @@ static int run(struct command_context *context, const struct args *args, struct 
 	const struct setting_word *chosen = args_data(args);
 	int rc = estate_set(app->host.estate, chosen->setting, chosen->word, err);
 
-	if (rc != 0)
-		return rc;
-	reply_object(reply, NULL);
-	reply_string(reply, chosen->setting, chosen->word);
-	reply_end(reply);
-	return 0;
+	if (rc == 0)
+		setting_reply_fill(reply, chosen->setting, chosen->word);
+	return rc;
 }
 
 #define SET_COMMAND(setting, word)                                                                 \

@@ -17,16 +17,12 @@ static int delete_key(struct command_context *context, const struct args *args, 
 	return rc;
 }
 
-static const struct option_spec delete_key_options[] = {
-    HANDLE_OPTION("k", "the key"),
-};
-
 const struct command kmu_delete_key = {
     .path = "deleteKey",
     .summary = "Delete Key",
     .description = "Deletes one of your keys from all HSMs. Deleting one key of a key pair doesn't "
 		   "delete the other key.",
-    OPTIONS(delete_key_options),
+    OPTIONS_OF(HANDLE_OPTION("k", "the key")),
     EXAMPLE("Delete key 7", "deleteKey -k 7"),
     .roles = KMU_CU,
     .data = KMU_CALL("Cfm3DeleteKey", KMU_NODES),

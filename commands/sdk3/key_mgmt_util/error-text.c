@@ -26,15 +26,11 @@ static int explain(struct command_context *context, const struct args *args, str
 	return 0;
 }
 
-static const struct option_spec error_text_options[] = {
-    TEXT_OPTION("r", "response code", "the code, such as 0xa8", OPTION_REQUIRED),
-};
-
 const struct command kmu_error_text = {
     .path = "Error2String",
     .summary = "Converts Error codes to Strings",
     .description = "Shows the error message for an HSM return code.",
-    OPTIONS(error_text_options),
+    OPTIONS_OF(TEXT_OPTION("r", "response code", "the code, such as 0xa8", OPTION_REQUIRED)),
     EXAMPLE("Explain the code 0xdb", "Error2String -r 0xdb"),
     .run = explain,
 };

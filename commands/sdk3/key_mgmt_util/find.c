@@ -165,15 +165,11 @@ static int find_single_key(struct command_context *context, const struct args *a
 	return rc;
 }
 
-static const struct option_spec find_single_key_options[] = {
-    HANDLE_OPTION("k", "the key"),
-};
-
 const struct command kmu_find_single_key = {
     .path = "findSingleKey",
     .summary = "Find single Key",
     .description = "Shows whether the key exists on each HSM.",
-    OPTIONS(find_single_key_options),
+    OPTIONS_OF(HANDLE_OPTION("k", "the key")),
     EXAMPLE("Check that key 6 is on all HSMs", "findSingleKey -k 6"),
     .roles = KMU_CU,
     .data = KMU_CALL("Cfm3FindKey", KMU_NODES),
@@ -200,16 +196,12 @@ static int get_key_info(struct command_context *context, const struct args *args
 	return rc;
 }
 
-static const struct option_spec get_key_info_options[] = {
-    HANDLE_OPTION("k", "the key"),
-};
-
 const struct command kmu_get_key_info = {
     .path = "getKeyInfo",
     .summary = "Get Key Info about shared users/sessions",
     .description = "Shows the user IDs of a key's owner and of the users that the key is shared "
 		   "with. Also shows the key's quorum value.",
-    OPTIONS(get_key_info_options),
+    OPTIONS_OF(HANDLE_OPTION("k", "the key")),
     EXAMPLE("Show the users of key 6", "getKeyInfo -k 6"),
     .roles = KMU_CU,
     .data = KMU_CALL("Cfm3GetKey"),

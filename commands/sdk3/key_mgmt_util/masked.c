@@ -28,18 +28,13 @@ static int extract_masked(struct command_context *context, const struct args *ar
 	return rc;
 }
 
-static const struct option_spec extract_masked_options[] = {
-    HANDLE_OPTION("o", "the key"),
-    OUT_OPTION("the masked object"),
-};
-
 const struct command kmu_extract_masked = {
     .path = "extractMaskedObject",
     .summary = "Extracts a masked object",
     .description = "Writes a token key to an encrypted file that only this cluster and its clones "
 		   "can decrypt. The key doesn't have to be extractable. You must be the key's "
 		   "owner or a crypto officer (CO).",
-    OPTIONS(extract_masked_options),
+    OPTIONS_OF(HANDLE_OPTION("o", "the key"), OUT_OPTION("the masked object")),
     EXAMPLE("Save key 6", "extractMaskedObject -o 6 -out masked.key"),
     .roles = KMU_CU | KMU_CO,
     .data = KMU_CALL("Cfm3ExtractMaskedObject"),
@@ -68,17 +63,12 @@ static int insert_masked(struct command_context *context, const struct args *arg
 	return rc;
 }
 
-static const struct option_spec insert_masked_options[] = {
-    IN_OPTION("the masked object"),
-    SERVER_OPTIONS,
-};
-
 const struct command kmu_insert_masked = {
     .path = "insertMaskedObject",
     .summary = "Inserts a masked object",
     .description = "Restores a key from a file that extractMaskedObject wrote. The key gets a new "
 		   "handle, but keeps its attributes, owner, shared users, and quorum value.",
-    OPTIONS(insert_masked_options),
+    OPTIONS_OF(IN_OPTION("the masked object"), SERVER_OPTIONS),
     EXAMPLE("Restore a key", "insertMaskedObject -f masked.key"),
     .roles = KMU_CU,
     .data = KMU_CALL("Cfm3InsertMaskedObject", KMU_NO_INDENT | KMU_NODES),

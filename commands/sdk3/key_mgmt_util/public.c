@@ -84,16 +84,11 @@ static int import_public(struct command_context *context, const struct args *arg
 	return rc;
 }
 
-static const struct option_spec import_public_options[] = {
-    IN_OPTION("the key"),
-    NEW_KEY_OPTIONS(OPTION_REQUIRED),
-};
-
 const struct command kmu_import_public = {
     .path = "importPubKey",
     .summary = "Imports RSA/DSA/EC Public key",
     .description = "Imports a public key from a PEM file. All crypto users can use the key.",
-    OPTIONS(import_public_options),
+    OPTIONS_OF(IN_OPTION("the key"), NEW_KEY_OPTIONS(OPTION_REQUIRED)),
     EXAMPLE("Import a public key", "importPubKey -f public.pem -l partner"),
     .roles = KMU_CU,
     .data = KMU_CALL("Cfm3CreatePublicKey", KMU_NO_INDENT | KMU_NODES),
@@ -129,16 +124,11 @@ static int export_public(struct command_context *context, const struct args *arg
 	return rc;
 }
 
-static const struct option_spec export_public_options[] = {
-    HANDLE_OPTION("k", "the public key"),
-    OUT_OPTION("the key"),
-};
-
 const struct command kmu_export_public = {
     .path = "exportPubKey",
     .summary = "Exports RSA/DSA/EC Public key",
     .description = "Writes a public key to a PEM file in SubjectPublicKeyInfo format.",
-    OPTIONS(export_public_options),
+    OPTIONS_OF(HANDLE_OPTION("k", "the public key"), OUT_OPTION("the key")),
     EXAMPLE("Export public key 8", "exportPubKey -k 8 -out public.pem"),
     .roles = KMU_CU,
     .data = KMU_CALL("Cfm3ExportPubKey", KMU_NO_INDENT),
@@ -165,18 +155,13 @@ static int get_fake_pem(struct command_context *context, const struct args *args
 	return rc;
 }
 
-static const struct option_spec get_fake_pem_options[] = {
-    HANDLE_OPTION("k", "the private key"),
-    OUT_OPTION("the handle"),
-};
-
 const struct command kmu_get_fake_pem = {
     .path = "getCaviumPrivKey",
     .summary = "Saves an RSA private key handle in fake PEM format",
     .description =
 	"Writes a reference file for a private key (AWS calls this a fake PEM file). The file has "
 	"the format of a private key, but contains only the key's handle and the public key.",
-    OPTIONS(get_fake_pem_options),
+    OPTIONS_OF(HANDLE_OPTION("k", "the private key"), OUT_OPTION("the handle")),
     EXAMPLE("Write a reference file for private key 9", "getCaviumPrivKey -k 9 -out fake.pem"),
     .roles = KMU_CU,
     .data = KMU_CALL("getCaviumPrivKey"),
@@ -196,17 +181,13 @@ static int is_fake_pem(struct command_context *context UNUSED, const struct args
 	return rc;
 }
 
-static const struct option_spec is_fake_pem_options[] = {
-    IN_OPTION("the private key"),
-};
-
 const struct command kmu_is_fake_pem = {
     .path = "IsValidKeyHandlefile",
     .summary = "Checks if private key file has an HSM key handle or a real key",
     .description =
 	"Checks whether a file contains a real private key or a key handle from getCaviumPrivKey. "
 	"For a key handle, the output always says 'invalid key handle', even if the key exists.",
-    OPTIONS(is_fake_pem_options),
+    OPTIONS_OF(IN_OPTION("the private key")),
     EXAMPLE("Check a file", "IsValidKeyHandlefile -f private.pem"),
     .run = is_fake_pem,
 };

@@ -86,16 +86,12 @@ static int delete_token(struct command_context *context, const struct args *args
 	return rc;
 }
 
-static const struct option_spec delete_options[] = {
-    NUMBER_OPTION("id", "token ID", "one token", 1, UINT32_MAX, 0),
-};
-
 const struct command kmu_delete_token = {
     .path = "delToken",
     .summary = "delete Token(s)",
     .description =
 	"Deletes one of your quorum tokens. If you omit the token ID, deletes all of your tokens.",
-    OPTIONS(delete_options),
+    OPTIONS_OF(NUMBER_OPTION("id", "token ID", "one token", 1, UINT32_MAX, 0)),
     EXAMPLE("Delete all your tokens", "delToken"),
     .roles = KMU_CU,
     .data = KMU_CALL("Cfm3DeleteToken", KMU_NODES),
@@ -118,14 +114,12 @@ static int approve_token(struct command_context *context, const struct args *arg
 	return rc;
 }
 
-static const struct option_spec approve_options[] = {IN_OPTION("the approvals")};
-
 const struct command kmu_approve_token = {
     .path = "approveToken",
     .summary = "Approves an MxN service",
     .description = "Submits the approvers' signatures for a quorum token to the "
 		   "HSMs.\n\n" SDK3_APPROVAL_FORMAT,
-    OPTIONS(approve_options),
+    OPTIONS_OF(IN_OPTION("the approvals")),
     EXAMPLE("Submit the signatures", "approveToken -f approval.txt"),
     .roles = KMU_CU,
     .data = KMU_CALL("Cfm3ApproveToken", KMU_NODES),
