@@ -17,13 +17,6 @@
 #define DIFFERENCES_SHOWN 10
 #define TICK_MS 20 /* time(2) can lag behind the precise clock by up to this many milliseconds. */
 
-static int64_t wall_time(const struct setup *setup)
-{
-	const struct ports *ports = setup->request->ports;
-
-	return ports->now(ports->context);
-}
-
 static int run_next(struct setup *setup, struct drill_trial *run, struct error *err)
 {
 	*run = (struct drill_trial){.guess = -1};
@@ -175,33 +168,12 @@ static int run_to_success(
 	return explain_failure(setup, run->runs, err);
 }
 
-/*
- * Reads the estate's state after a baseline run into '*state', and frees the previous value. If
- * 'drill' is not NULL, also records the run's requests, and the guesses that affected localhsm's
- * responses.
- */
-static int read_state(struct setup *setup, size_t number, struct drill_state **state,
-    struct drill *drill, struct error *err)
-{
-	struct estate *estate = NULL;
-	int rc = trial_open_estate(setup, number, &estate, err);
-
-	drill_state_free(*state);
-	*state = NULL;
-	if (rc == 0)
-		rc = trial_read_state(setup, number, estate, state, err);
-	if (rc == 0 && drill)
-		rc = changes_read(setup, number, estate, drill, err);
-	estate_close(estate);
-	return rc;
-}
-
 /* Compares the estate's state after the latest baseline run with its state after the first one. */
 static int compare_latest(
     struct setup *setup, struct drill_differences *differences, struct error *err)
 {
 	struct drill_state *latest = NULL;
-	int rc = read_state(setup, setup->n_baseline_runs - 1, &latest, NULL, err);
+	int rc = trial_read_state(setup, setup->n_baseline_runs - 1, &latest, err);
 
 	if (rc == 0)
 		rc = drill_state_compare(setup->pool, setup->baseline, latest, differences, err);
@@ -215,13 +187,14 @@ static int learn_names(struct setup *setup, struct drill *drill, struct error *e
 	int rc = 0;
 
 	for (size_t i = 1; rc == 0 && i < setup->n_baseline_runs; i++)
-		rc = read_state(setup, i, &states[i], NULL, err);
+		rc = trial_read_state(setup, i, &states[i], err);
 	if (rc == 0)
 		rc = drill_state_learn_names(setup->start, states, setup->n_baseline_runs,
 		    setup->pool, &drill->varying, &drill->n_varying, err);
-	for (size_t i = 1; i < setup->n_baseline_runs; i++)
+	for (size_t i = 0; i < setup->n_baseline_runs; i++)
 		drill_state_free(states[i]);
-	return rc == 0 ? read_state(setup, 0, &setup->baseline, NULL, err) : rc;
+	setup->baseline = NULL;
+	return rc == 0 ? trial_read_state(setup, 0, &setup->baseline, err) : rc;
 }
 
 static int check_baselines_match(
@@ -261,9 +234,10 @@ static bool has_numbered_name(const struct setup *setup)
  */
 static int await_next_second(const struct setup *setup, struct error *err)
 {
-	const unsigned left = 1000 - (unsigned)(wall_time(setup) % USEC_PER_SEC / 1000);
+	const struct ports *ports = setup->request->ports;
+	const unsigned left = 1000 - (unsigned)(ports->now(ports->context) % USEC_PER_SEC / 1000);
 
-	return !has_numbered_name(setup) || ports_sleep(setup->request->ports, left + TICK_MS)
+	return !has_numbered_name(setup) || ports_sleep(ports, left + TICK_MS)
 		   ? 0
 		   : error_raise(err, ERR_INTERRUPTED);
 }
@@ -281,7 +255,9 @@ int baseline_run(
 	rc = run_to_success(setup, &setup->passwords.first, explanation, err);
 	drill->baseline_milliseconds = (unsigned)(drill_monotonic_ms() - began);
 	if (rc == 0)
-		rc = read_state(setup, 0, &setup->baseline, drill, err);
+		rc = trial_read_state(setup, 0, &setup->baseline, err);
+	if (rc == 0)
+		rc = changes_read(setup, drill, err);
 	if (rc == 0)
 		rc = exports_learn(setup, drill, err);
 	if (rc == 0)

@@ -6,6 +6,7 @@
 
 #include "base/files.h"
 #include "base/guess.h"
+#include "localhsm/estate.h"
 #include "localhsm/journal.h"
 
 #include <inttypes.h>
@@ -35,13 +36,16 @@ struct request_log {
 	size_t next; /* The index at which the next search of the journal starts. */
 };
 
-static int request_log_open(const struct setup *setup, size_t number, struct estate *estate,
-    struct request_log *request_log, struct error *err)
+static int request_log_open(
+    const struct setup *setup, size_t number, struct request_log *request_log, struct error *err)
 {
 	char path[PATH_MAX];
-	int rc = file_read(
-	    trial_path(setup, number, TRIAL_CHANGES, path), CHANGES_MAX, &request_log->text, err);
+	struct estate *estate = NULL;
+	int rc = trial_open_estate(setup, number, &estate, err);
 
+	if (rc == 0)
+		rc = file_read(trial_path(setup, number, TRIAL_CHANGES, path), CHANGES_MAX,
+		    &request_log->text, err);
 	request_log->rest = (char *)request_log->text.data;
 	/*
 	 * The journal can be unavailable if the tested command replaced the estate. The report then
@@ -49,6 +53,7 @@ static int request_log_open(const struct setup *setup, size_t number, struct est
 	 */
 	if (rc == 0 && estate_journal_is_on(estate))
 		rc = estate_journal_read(estate, 0, &request_log->journal, err);
+	estate_close(estate);
 	return rc;
 }
 
@@ -114,26 +119,6 @@ static const char *describe(
 	    columns[SUBJECT][0] != '\0' ? " " : "", columns[SUBJECT]);
 }
 
-/*
- * Counts the requests of each type, so that each request can be numbered. Rejected requests are
- * counted too, because the fault injector counts them when it looks for the request to fail.
- */
-struct request_counts {
-	const char *kinds[256];
-	unsigned counts[256];
-};
-
-static unsigned count_request(struct request_counts *tally, const char *kind)
-{
-	size_t i = 0;
-
-	while (i + 1 < ARRAY_LENGTH(tally->kinds) && tally->kinds[i] &&
-	       strcmp(tally->kinds[i], kind) != 0)
-		i++;
-	tally->kinds[i] = kind;
-	return ++tally->counts[i];
-}
-
 static void add_change(struct drill *drill, struct request_log *request_log,
     char *const columns[COLUMNS], unsigned ordinal)
 {
@@ -171,14 +156,14 @@ static void add_guesses(const char *lines, struct guess_set *guesses)
 	}
 }
 
-static void count_kinds(struct drill_change *all, size_t n_all)
+static void count_kinds(struct pool *pool, struct drill_change *all, size_t n_all)
 {
-	struct request_counts before = {.counts = {0}}, after = {.counts = {0}};
+	struct tallies kinds = {.total = 0};
 
 	for (size_t i = 0; i < n_all; i++)
-		all[i].index_in_kind = count_request(&before, all[i].kind) - 1;
-	for (size_t i = n_all; i-- > 0;)
-		all[i].n_of_kind = all[i].index_in_kind + count_request(&after, all[i].kind);
+		all[i].index_in_kind = tallies_add(pool, &kinds, all[i].kind) - 1;
+	for (size_t i = 0; i < n_all; i++)
+		all[i].n_of_kind = tallies_get(&kinds, all[i].kind);
 }
 
 static bool is_wrap(char *const columns[COLUMNS])
@@ -200,16 +185,16 @@ static void read_guesses(const struct request_log *request_log, struct guess_set
 	add_guesses(request_log->journal.other_guesses, guesses);
 }
 
-int changes_read(struct setup *setup, size_t number, struct estate *estate, struct drill *drill,
-    struct error *err)
+int changes_read(struct setup *setup, struct drill *drill, struct error *err)
 {
 	struct request_log request_log = {.text = BYTES_INIT, .journal = JOURNAL_REPORT_INIT};
-	struct request_counts tally = {.counts = {0}};
+	struct tallies kinds = {.total = 0};
 	char *columns[COLUMNS];
-	int rc = request_log_open(setup, number, estate, &request_log, err);
+	int rc = request_log_open(setup, 0, &request_log, err);
 
 	while (rc == 0 && next_line(&request_log, columns)) {
-		const unsigned ordinal = count_request(&tally, columns[KIND]);
+		/* Rejected requests are numbered too, because the fault injector counts them. */
+		const unsigned ordinal = tallies_add(setup->pool, &kinds, columns[KIND]);
 		const bool is_elsewhere = strcmp(columns[KIND], TRIAL_ELSEWHERE) == 0;
 		const bool is_read = columns[IS_READ][0] == '1';
 
@@ -222,8 +207,8 @@ int changes_read(struct setup *setup, size_t number, struct estate *estate, stru
 		else if (!is_elsewhere && (is_read || is_applied_change(columns)))
 			add_change(drill, &request_log, columns, ordinal);
 	}
-	count_kinds(drill->changes, drill->n_changes);
-	count_kinds(drill->reads, drill->n_reads);
+	count_kinds(setup->pool, drill->changes, drill->n_changes);
+	count_kinds(setup->pool, drill->reads, drill->n_reads);
 	read_guesses(&request_log, &setup->guesses);
 	request_log_done(&request_log);
 	return rc;
@@ -256,14 +241,14 @@ static void add_step(const struct setup *setup, struct request_log *request_log,
 	*POOL_ADD(setup->pool, trial->steps, trial->n_steps) = step;
 }
 
-int changes_read_trial(const struct setup *setup, size_t number, struct estate *estate,
-    const size_t *run_starts, struct drill_trial *trial, struct error *err)
+int changes_read_trial(const struct setup *setup, size_t number, const size_t *run_starts,
+    struct drill_trial *trial, struct error *err)
 {
 	struct request_log request_log = {.text = BYTES_INIT, .journal = JOURNAL_REPORT_INIT};
 	char *columns[COLUMNS];
 	size_t n_copies = 0;
 	unsigned run = 0;
-	int rc = request_log_open(setup, number, estate, &request_log, err);
+	int rc = request_log_open(setup, number, &request_log, err);
 
 	trial->was_injected = !trial->change;
 	trial->command = trial->change ? trial->change->command : NULL;

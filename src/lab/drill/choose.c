@@ -36,14 +36,24 @@ static void add_trial(struct drill *drill, struct drill_trial trial)
 	*POOL_ADD(&drill->pool, drill->trials, drill->n_trials) = trial;
 }
 
-static void add_repetition(
+struct drill_trial *drill_find_trial(const struct drill *drill, const char *name)
+{
+	for (size_t i = 0; i < drill->n_trials; i++) {
+		if (strcmp(drill->trials[i].name, name) == 0)
+			return &drill->trials[i];
+	}
+	return NULL;
+}
+
+void drill_add_repetition(
     struct drill *drill, const struct drill_trial *original, int guess, enum drill_variant variant)
 {
 	const char *name = pool_format(&drill->pool, "%s+%s", original->name,
 	    guess >= 0 ? guess_name((enum guess_id)guess) : variant_names[variant]);
 
-	add_trial(drill, (struct drill_trial){name, original->change, original->fault, guess,
-			     variant, drill_severity(original)});
+	add_trial(
+	    drill, (struct drill_trial){name, original->change, original->fault, guess, variant,
+		       drill_severity(original), .scenario.kind = original->scenario.kind});
 }
 
 /*
@@ -63,11 +73,11 @@ static void add_if_named(struct drill *drill, const struct drill_trial *original
 	suffix = only + len + 1;
 	for (enum drill_variant variant = VARIANT_AT_ONCE; variant <= VARIANT_RERUN; variant++) {
 		if (strcmp(suffix, variant_names[variant]) == 0)
-			add_repetition(drill, original, -1, variant);
+			drill_add_repetition(drill, original, -1, variant);
 	}
 	for (enum guess_id id = 0; id < GUESS_COUNT; id++) {
 		if (has_plausible_alternative(id) && strcmp(suffix, guess_name(id)) == 0)
-			add_repetition(drill, original, (int)id, VARIANT_NONE);
+			drill_add_repetition(drill, original, (int)id, VARIANT_NONE);
 	}
 }
 
@@ -257,14 +267,14 @@ void drill_choose_repetitions(const struct setup *setup, struct drill *drill, bo
 		if (!trial.change || !is_worth_repeating(setup, &trial))
 			continue;
 		if (may_rerun && ignored_failed_read(setup, &trial))
-			add_repetition(drill, &trial, -1, VARIANT_RERUN);
+			drill_add_repetition(drill, &trial, -1, VARIANT_RERUN);
 		if (trial.had_pending_work)
-			add_repetition(drill, &trial, -1, VARIANT_AT_ONCE);
+			drill_add_repetition(drill, &trial, -1, VARIANT_AT_ONCE);
 		for (enum guess_id id = 0; id < GUESS_COUNT; id++) {
 			if (trial.guesses.has[id] && !tested.has[id] &&
 			    has_plausible_alternative(id) &&
 			    (setup->request->tries_all || !is_already_covered(drill, &trial, id)))
-				add_repetition(drill, &trial, (int)id, VARIANT_NONE);
+				drill_add_repetition(drill, &trial, (int)id, VARIANT_NONE);
 		}
 	}
 }

@@ -2,6 +2,7 @@
 #include "lab/drill.h"
 
 #include "base/bytes.h"
+#include "base/text.h"
 #include "base/visible.h"
 
 #include <string.h>
@@ -74,11 +75,8 @@ enum drill_verdict drill_severity(const struct drill_trial *trial)
 
 void drill_names_add(struct pool *pool, struct drill_names *names, const char *name)
 {
-	for (size_t i = 0; i < names->count; i++) {
-		if (strcmp(names->items[i], name) == 0)
-			return;
-	}
-	*POOL_ADD(pool, names->items, names->count) = pool_text(pool, name);
+	if (!text_is_among(name, names->items, names->count))
+		*POOL_ADD(pool, names->items, names->count) = pool_text(pool, name);
 }
 
 void drill_append_paths(const struct drill_names *paths, struct bytes *out)

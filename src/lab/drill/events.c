@@ -75,7 +75,7 @@ static struct tally *find_tally(const struct tallies *tallies, const char *text)
 	return NULL;
 }
 
-void tallies_add(struct pool *pool, struct tallies *tallies, const char *text)
+unsigned tallies_add(struct pool *pool, struct tallies *tallies, const char *text)
 {
 	struct tally *tally = find_tally(tallies, text);
 
@@ -83,8 +83,8 @@ void tallies_add(struct pool *pool, struct tallies *tallies, const char *text)
 		tally = POOL_ADD(pool, tallies->items, tallies->count);
 		*tally = (struct tally){pool_text(pool, text), 0};
 	}
-	tally->count++;
 	tallies->total++;
+	return ++tally->count;
 }
 
 unsigned tallies_get(const struct tallies *tallies, const char *text)

@@ -33,7 +33,8 @@ struct tallies {
 	size_t count;
 	unsigned total;
 };
-void tallies_add(struct pool *pool, struct tallies *tallies, const char *text);
+/* Returns the new count of this text. */
+unsigned tallies_add(struct pool *pool, struct tallies *tallies, const char *text);
 unsigned tallies_get(const struct tallies *tallies, const char *text);
 /* Lists the most frequent errors with their counts. This function reorders 'errors'. */
 const char *tallies_describe_errors(struct pool *pool, struct tallies *errors);

@@ -7,22 +7,12 @@
 
 #include "base/guess.h"
 
-#include <string.h>
-
 #define LOGIN_GUESS GUESS_PKCS11_LOGIN_AFTER_OUTAGE
 
-static const char *repetition_name(struct drill *drill, const struct drill_trial *trial)
+static struct drill_trial *find_repetition(struct drill *drill, const struct drill_trial *trial)
 {
-	return pool_format(&drill->pool, "%s+%s", trial->name, guess_name(LOGIN_GUESS));
-}
-
-static struct drill_trial *find_trial(const struct drill *drill, const char *name)
-{
-	for (size_t i = 0; i < drill->n_trials; i++) {
-		if (strcmp(drill->trials[i].name, name) == 0)
-			return &drill->trials[i];
-	}
-	return NULL;
+	return drill_find_trial(
+	    drill, pool_format(&drill->pool, "%s+%s", trial->name, guess_name(LOGIN_GUESS)));
 }
 
 /* A script's other trials get this repetition from drill_choose_repetitions(). */
@@ -40,12 +30,8 @@ void logins_add_trials(struct drill *drill)
 		/* Copy the element, because adding trials can reallocate the array. */
 		const struct drill_trial trial = drill->trials[i];
 
-		if (depends_on_login(&trial) && !find_trial(drill, repetition_name(drill, &trial)))
-			*POOL_ADD(&drill->pool, drill->trials, drill->n_trials) =
-			    (struct drill_trial){repetition_name(drill, &trial), trial.change,
-				trial.fault, LOGIN_GUESS,
-				.original_severity = drill_severity(&trial),
-				.scenario.kind = trial.scenario.kind};
+		if (depends_on_login(&trial) && !find_repetition(drill, &trial))
+			drill_add_repetition(drill, &trial, LOGIN_GUESS, VARIANT_NONE);
 	}
 }
 
@@ -57,7 +43,7 @@ void logins_compare(struct drill *drill)
 
 		if (!lapse->lacks_login)
 			continue;
-		other = find_trial(drill, repetition_name(drill, &drill->trials[i]));
+		other = find_repetition(drill, &drill->trials[i]);
 		lapse->lacks_login = other && other->was_injected &&
 				     other->lapse.reason != REASON_NO_RECOVERY &&
 				     !drill_has_timeout(other);

@@ -88,6 +88,8 @@ struct setup {
  */
 const char *trial_path(
     const struct setup *setup, size_t number, const char *name, char path[PATH_MAX]);
+/* Returns the size of that file, or 0 if it is missing. */
+size_t trial_file_size(const struct setup *setup, size_t number, const char *name);
 
 int64_t drill_monotonic_ms(void);
 
@@ -124,6 +126,10 @@ MUST_CHECK int baseline_run_again(
 
 /* choose.c */
 
+struct drill_trial *drill_find_trial(const struct drill *drill, const char *name);
+/* Adds a trial that repeats 'original' with a guess reversed or, if 'guess' is -1, as a variant. */
+void drill_add_repetition(
+    struct drill *drill, const struct drill_trial *original, int guess, enum drill_variant variant);
 /*
  * Adds the first round of trials, or just those that --only selects. Fails with ERR_RUN if --only
  * names an unknown trial.
@@ -159,8 +165,8 @@ void logins_compare(struct drill *drill);
 MUST_CHECK int trial_open_estate(
     const struct setup *setup, size_t number, struct estate **estate, struct error *err);
 /* Reads the final state of a trial. The caller must free *state with drill_state_free(). */
-MUST_CHECK int trial_read_state(const struct setup *setup, size_t number, struct estate *estate,
-    struct drill_state **state, struct error *err);
+MUST_CHECK int trial_read_state(
+    const struct setup *setup, size_t number, struct drill_state **state, struct error *err);
 /* Advances a trial's simulated clock, and runs the background operations that become due. */
 MUST_CHECK int trial_advance_clock(
     const struct setup *setup, size_t number, unsigned minutes, struct error *err);
@@ -177,25 +183,23 @@ MUST_CHECK int trial_load(
 /* result.c */
 
 /* Saves the trial's result in a file, or the error instead if 'failure' isn't NULL. */
-void trial_save(const char *path, const struct error *failure, const struct drill_trial *trial);
+void trial_save(const char *path, const struct error *failure, struct drill_trial *trial);
 /*
  * Reads and deletes such a file. Sets '*failure' to the error's text, or to "" if the file has a
  * result. Returns false if the file is missing or incomplete.
  */
 MUST_CHECK bool trial_restore(
     struct pool *pool, const char *path, struct drill_trial *trial, const char **failure);
-const char *trial_read_text(struct pool *pool, struct bytes_reader *reader);
 
 /* changes.c */
 
-/* Reads the requests that the tested command sent in a baseline run, and the guesses it met. */
-MUST_CHECK int changes_read(struct setup *setup, size_t number, struct estate *estate,
-    struct drill *drill, struct error *err);
+/* Reads the requests that the tested command sent in the first run, and the guesses it met. */
+MUST_CHECK int changes_read(struct setup *setup, struct drill *drill, struct error *err);
 /*
  * Records a trial's steps, and whether its fault was injected. The request log covers all runs of
  * the command, and 'run_starts' has the offset at which each of 'trial->runs' begins.
  */
-MUST_CHECK int changes_read_trial(const struct setup *setup, size_t number, struct estate *estate,
+MUST_CHECK int changes_read_trial(const struct setup *setup, size_t number,
     const size_t *run_starts, struct drill_trial *trial, struct error *err);
 
 #endif

@@ -28,8 +28,4 @@ MUST_CHECK int service_execute(
 MUST_CHECK int service_check_tested(const struct setup *setup, const struct drill *drill,
     struct bytes *explanation, struct error *err);
 
-/* These functions transfer a scenario's result between processes. */
-void scenario_write(const struct drill_scenario *scenario, struct bytes *out);
-void scenario_read(struct pool *pool, struct bytes_reader *reader, struct drill_scenario *scenario);
-
 #endif

@@ -33,6 +33,15 @@ const char *trial_path(
 	return path;
 }
 
+size_t trial_file_size(const struct setup *setup, size_t number, const char *name)
+{
+	char path[PATH_MAX];
+	struct stat status;
+
+	return stat(trial_path(setup, number, name, path), &status) == 0 ? (size_t)status.st_size
+									 : 0;
+}
+
 int trial_open_estate(
     const struct setup *setup, size_t number, struct estate **estate, struct error *err)
 {
@@ -43,13 +52,19 @@ int trial_open_estate(
 	    setup->request->ports, estate, err);
 }
 
-int trial_read_state(const struct setup *setup, size_t number, struct estate *estate,
-    struct drill_state **state, struct error *err)
+int trial_read_state(
+    const struct setup *setup, size_t number, struct drill_state **state, struct error *err)
 {
 	struct password_notes notes;
-	const int rc = traces_read(setup, number, TRIAL_PASSWORDS, &notes, err);
+	struct estate *estate = NULL;
+	int rc = trial_open_estate(setup, number, &estate, err);
 
-	return rc == 0 ? drill_state_read(estate, setup->start, &notes, state, err) : rc;
+	if (rc == 0)
+		rc = traces_read(setup, number, TRIAL_PASSWORDS, &notes, err);
+	if (rc == 0)
+		rc = drill_state_read(estate, setup->start, &notes, state, err);
+	estate_close(estate);
+	return rc;
 }
 
 int trial_advance_clock(
@@ -80,16 +95,6 @@ struct execution {
 	/* The size of the password log when the tested command's latest run started. */
 	size_t last_run_begin;
 };
-
-static size_t file_size(const struct execution *execution, const char *name)
-{
-	char path[PATH_MAX];
-	struct stat status;
-
-	return stat(trial_path(execution->setup, execution->number, name, path), &status) == 0
-		   ? (size_t)status.st_size
-		   : 0;
-}
 
 static int wait_until(struct execution *execution, unsigned minutes, struct error *err)
 {
@@ -137,8 +142,10 @@ static int run_once(struct execution *execution, struct error *err)
 	if (trial->change && trial->n_runs == 0)
 		target = pool_format(execution->setup->pool, "%s:%u:%s", trial->change->kind,
 		    trial->change->ordinal, trial_fault_name(trial->fault));
-	execution->run_starts[trial->n_runs] = file_size(execution, TRIAL_CHANGES);
-	execution->last_run_begin = file_size(execution, TRIAL_PASSWORDS);
+	execution->run_starts[trial->n_runs] =
+	    trial_file_size(execution->setup, execution->number, TRIAL_CHANGES);
+	execution->last_run_begin =
+	    trial_file_size(execution->setup, execution->number, TRIAL_PASSWORDS);
 	return drill_run_process(
 	    execution->setup, execution->number, target, guess, &trial->runs[trial->n_runs++], err);
 }
@@ -146,18 +153,6 @@ static int run_once(struct execution *execution, struct error *err)
 static bool has_failed(const struct drill_trial *trial)
 {
 	return trial->runs[trial->n_runs - 1].status != 0;
-}
-
-static int read_state(
-    const struct execution *execution, struct drill_state **state, struct error *err)
-{
-	struct estate *estate = NULL;
-	int rc = trial_open_estate(execution->setup, execution->number, &estate, err);
-
-	if (rc == 0)
-		rc = trial_read_state(execution->setup, execution->number, estate, state, err);
-	estate_close(estate);
-	return rc;
 }
 
 /*
@@ -169,12 +164,12 @@ static int wait_and_compare(struct execution *execution, struct error *err)
 {
 	struct drill_state *before = NULL, *after = NULL;
 	struct drill_differences differences = {.count = 0};
-	int rc = read_state(execution, &before, err);
+	int rc = trial_read_state(execution->setup, execution->number, &before, err);
 
 	if (rc == 0)
 		rc = wait_until(execution, CATCH_UP_MINUTES, err);
 	if (rc == 0)
-		rc = read_state(execution, &after, err);
+		rc = trial_read_state(execution->setup, execution->number, &after, err);
 	if (rc == 0)
 		rc = drill_state_compare(execution->setup->pool, before, after, &differences, err);
 	execution->trial->had_pending_work = differences.count > 0;
@@ -218,14 +213,10 @@ static int evaluate(const struct execution *execution, struct error *err)
 	const struct setup *setup = execution->setup;
 	struct drill_trial *trial = execution->trial;
 	struct drill_state *state = NULL;
-	struct estate *estate = NULL;
-	int rc = trial_open_estate(setup, execution->number, &estate, err);
+	int rc = changes_read_trial(setup, execution->number, execution->run_starts, trial, err);
 
 	if (rc == 0)
-		rc = changes_read_trial(
-		    setup, execution->number, estate, execution->run_starts, trial, err);
-	if (rc == 0)
-		rc = trial_read_state(setup, execution->number, estate, &state, err);
+		rc = trial_read_state(setup, execution->number, &state, err);
 	if (rc == 0)
 		rc = drill_state_compare(
 		    setup->pool, setup->baseline, state, &trial->differences, err);
@@ -241,7 +232,6 @@ static int evaluate(const struct execution *execution, struct error *err)
 		steps_explain(trial);
 	trial->verdict = verdict_of(trial);
 	drill_state_free(state);
-	estate_close(estate);
 	return rc;
 }
 

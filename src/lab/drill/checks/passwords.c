@@ -5,6 +5,8 @@
  */
 #include "lab/drill/checks.h"
 
+#include "base/text.h"
+
 #include <string.h>
 
 /* Holds the state of the search for lost passwords in one trial. */
@@ -53,11 +55,7 @@ static bool is_set_in(const struct password_notes *notes, const struct trial_pas
 
 static bool has_name(const struct drill_names *names, const char *subject)
 {
-	for (size_t i = 0; i < names->count; i++) {
-		if (strcmp(names->items[i], subject) == 0)
-			return true;
-	}
-	return false;
+	return text_is_among(subject, names->items, names->count);
 }
 
 static bool search_for_password(const struct password_check *c, const struct drill_login *login)
@@ -179,12 +177,6 @@ static void check_state(
 	}
 }
 
-static void add_name(struct pool *pool, struct drill_names *names, const char *subject)
-{
-	if (!has_name(names, subject))
-		*POOL_ADD(pool, names->items, names->count) = pool_text(pool, subject);
-}
-
 /*
  * Looks for lost passwords after a baseline run. Any problem found here is ignored in the trials,
  * because it wasn't caused by a fault.
@@ -206,12 +198,12 @@ int passwords_learn(struct setup *setup, struct error *err)
 	c.notes = baseline->runs[0];
 	for (size_t i = 0; i < count; i++) {
 		if (!is_saved(&c, &logins[i]))
-			add_name(setup->pool, &baseline->untraced_users, logins[i].subject);
+			drill_names_add(setup->pool, &baseline->untraced_users, logins[i].subject);
 	}
 	c = (struct password_check){setup, 0, baseline->runs[0]};
 	check_state(&c, setup->baseline, &found);
 	for (size_t i = 0; i < found.count; i++)
-		add_name(setup->pool, &baseline->locked_clusters, found.items[i].subject);
+		drill_names_add(setup->pool, &baseline->locked_clusters, found.items[i].subject);
 	return pool_check(setup->pool, err);
 }
 

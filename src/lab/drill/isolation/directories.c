@@ -31,11 +31,8 @@ bool directory_is_system(const char *path)
 {
 	static const char *const programs[] = {"/", "/bin", "/sbin", "/usr/bin", "/usr/sbin"};
 
-	for (size_t i = 0; i < ARRAY_LENGTH(programs); i++) {
-		if (strcmp(path, programs[i]) == 0)
-			return true;
-	}
-	return path_within("/proc", path) || path_within("/sys", path) || strcmp(path, "/dev") == 0;
+	return text_is_among(path, programs, ARRAY_LENGTH(programs)) ||
+	       path_within("/proc", path) || path_within("/sys", path) || strcmp(path, "/dev") == 0;
 }
 
 static void add_directory(const struct setup *setup, const char *path, bool is_optional,
@@ -133,11 +130,8 @@ static bool looks_like_script(const char *path)
 	static const char *const suffixes[] = {".sh", ".bash", ".py", ".pl", ".rb", ".js"};
 	const char *suffix = strrchr(path, '.');
 
-	for (size_t i = 0; suffix && i < ARRAY_LENGTH(suffixes); i++) {
-		if (strcmp(suffix, suffixes[i]) == 0)
-			return true;
-	}
-	return begins_with(path, SCRIPT_MAGIC);
+	return (suffix && text_is_among(suffix, suffixes, ARRAY_LENGTH(suffixes))) ||
+	       begins_with(path, SCRIPT_MAGIC);
 }
 
 /*
@@ -251,11 +245,8 @@ bool directory_is_common(const char *path)
 	static const char *const common[] = {"/etc", "/home", "/mnt", "/opt", "/run", "/usr",
 	    "/usr/local", "/var", "/var/cache", "/var/lib", "/var/log"};
 
-	for (size_t i = 0; i < ARRAY_LENGTH(common); i++) {
-		if (strcmp(path, common[i]) == 0)
-			return true;
-	}
-	return directory_is_system(path) || directory_is_public(path);
+	return text_is_among(path, common, ARRAY_LENGTH(common)) || directory_is_system(path) ||
+	       directory_is_public(path);
 }
 
 bool directory_is_public(const char *path)

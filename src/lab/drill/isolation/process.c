@@ -23,7 +23,7 @@
 #define IDLE_POLL_MS 50
 #define PAUSE_POLL_MS 500
 /* If the tested command prints more bytes than this, we assume that it is in an endless loop. */
-#define OUTPUT_MAX ((off_t)64 << 20)
+#define OUTPUT_MAX ((size_t)64 << 20)
 #define TAIL_SHORT 2000
 #define TAIL_LONG 1000000
 /*
@@ -103,14 +103,6 @@ bool process_has_ended(pid_t child)
 	return waitid(P_PID, (id_t)child, &info, WEXITED | WNOHANG | WNOWAIT) != 0 || info.si_pid;
 }
 
-static off_t size_of(const struct setup *setup, size_t number, const char *name)
-{
-	char path[PATH_MAX];
-	struct stat status;
-
-	return stat(trial_path(setup, number, name, path), &status) == 0 ? status.st_size : 0;
-}
-
 /*
  * Returns the duration of the tested command's longest sleep so far. That sleep doesn't count
  * toward the default time limit, because a command that waits before it retries isn't hanging.
@@ -132,19 +124,19 @@ static int watch(const struct setup *setup, size_t number, pid_t child, struct f
 	struct error ignored = ERROR_INIT;
 	struct pauses pauses = {.seen = began};
 	int64_t changed = began;
-	off_t changes = 0;
+	size_t changes = 0;
 	int rc = 0;
 
 	while (rc == 0 && !run->timed_out && !process_has_ended(child)) {
 		const int64_t now = drill_monotonic_ms();
-		const off_t size = size_of(setup, number, TRIAL_MADE);
+		const size_t size = trial_file_size(setup, number, TRIAL_MADE);
 		const int64_t paused =
 		    setup->request->limit_seconds == 0 ? longest_pause(&pauses, child, now) : 0;
 
 		changed = size == changes ? changed : now;
 		changes = size;
 		run->timed_out = now - began - paused > setup->limit_ms ||
-				 size_of(setup, number, TRIAL_OUTPUT) > OUTPUT_MAX;
+				 trial_file_size(setup, number, TRIAL_OUTPUT) > OUTPUT_MAX;
 		rc = feed_step(feed, err);
 		if (rc == 0 &&
 		    poll(events, 2, end < 0 || feed->writer >= 0 ? POLL_MS : IDLE_POLL_MS) > 0 &&

@@ -118,36 +118,31 @@ static void put_cause(struct page *page, const struct drill_trial *trial)
 	drill_put_steps(page, trial);
 }
 
+static bool is_single(const struct drill_trial *trial)
+{
+	return trial->n_runs == 1 && trial->variant != VARIANT_RERUN;
+}
+
 static const char *ordinal(const struct drill_trial *trial, size_t run)
 {
 	run += trial->variant == VARIANT_RERUN;
-	return run == 0 ? "first" : run == 1 ? "second" : "third";
+	return run == 0 ? "first run" : run == 1 ? "second run" : "third run";
 }
 
 static void say_status(
     struct page *page, const struct drill *drill, const struct drill_trial *trial, size_t run)
 {
-	const bool is_single = trial->n_runs == 1 && trial->variant != VARIANT_RERUN;
-	const bool timed_out = trial->runs[run].timed_out;
-	const bool was_killed = run == 0 && trial->was_injected && trial->fault == TRIAL_KILLED;
+	const char *subject = is_single(trial) ? "command" : ordinal(trial, run);
 
-	if (timed_out && is_single)
+	if (trial->runs[run].timed_out)
 		page_say(page,
-		    "The command was stopped because it ran for more than %u seconds or printed "
-		    "more than 64 MB.",
-		    drill->limit_seconds);
-	else if (timed_out)
-		page_say(page,
-		    "The %s run was stopped because it took more than %u seconds or printed more "
-		    "than 64 MB.",
-		    ordinal(trial, run), drill->limit_seconds);
-	else if (was_killed)
-		page_say(page, "The %s run was killed.", ordinal(trial, run));
-	else if (is_single)
-		page_say(page, "The command exited with status %d.", trial->runs[run].status);
+		    "The %s was stopped because it %s more than %u seconds or printed more than 64 "
+		    "MB.",
+		    subject, is_single(trial) ? "ran for" : "took", drill->limit_seconds);
+	else if (run == 0 && trial->was_injected && trial->fault == TRIAL_KILLED)
+		page_say(page, "The %s was killed.", ordinal(trial, run));
 	else
-		page_say(page, "The %s run exited with status %d.", ordinal(trial, run),
-		    trial->runs[run].status);
+		page_say(page, "The %s exited with status %d.", subject, trial->runs[run].status);
 }
 
 static void say_lapse(struct page *page, const struct drill_trial *trial)
@@ -280,15 +275,22 @@ static void put_facts(
 		put_login_guess(page);
 }
 
-static void put_advice(struct page *page, const struct drill_trial *trial)
+void drill_say_fix(struct page *page, const struct drill_trial *trial)
 {
-	const char *example = drill_example(trial);
 	struct bytes fix = BYTES_INIT;
 
 	drill_append_fix(trial, &fix);
-	page_say(page, "%s%s", bytes_text(&fix), example[0] != '\0' ? " For example:" : "");
+	page_say(page, "%s", bytes_text(&fix));
 	page->out->failed = page->out->failed || bytes_failed(&fix);
 	bytes_done(&fix);
+}
+
+static void put_advice(struct page *page, const struct drill_trial *trial)
+{
+	const char *example = drill_example(trial);
+
+	drill_say_fix(page, trial);
+	page_say(page, "%s", example[0] != '\0' ? " For example:" : "");
 	page_fact(page, "Fix");
 	if (example[0] != '\0')
 		page_put_lines(page, example);
@@ -324,29 +326,21 @@ static const char *last_lines(const char *text)
 static void put_output(
     struct page *page, const struct drill_trial *trial, size_t run, bool is_whole)
 {
-	const bool is_single = trial->n_runs == 1 && trial->variant != VARIANT_RERUN;
+	const char *subject = is_single(trial) ? "command" : ordinal(trial, run);
 	const char *output = trial->runs[run].output, *shown;
 
 	/* In plain text, indent this line so that it doesn't look like a heading. */
 	page_say(page, "%s", page->form == PAGE_TEXT ? "  " : "");
 	if (!output || *output == '\0') {
-		if (is_single)
-			page_put(page, PAGE_PARAGRAPH, "The command printed nothing.");
-		else
-			page_put(page, PAGE_PARAGRAPH, "The %s run printed nothing.",
-			    ordinal(trial, run));
+		page_put(page, PAGE_PARAGRAPH, "The %s printed nothing.", subject);
 		return;
 	}
 	shown = is_whole ? output : last_lines(output);
-	if (shown == output && is_single)
-		page_put(page, PAGE_PARAGRAPH, "The command printed:");
-	else if (shown == output)
-		page_put(page, PAGE_PARAGRAPH, "The %s run printed:", ordinal(trial, run));
-	else if (is_single)
-		page_put(page, PAGE_PARAGRAPH, "The output of the command ended with these lines:");
+	if (shown == output)
+		page_put(page, PAGE_PARAGRAPH, "The %s printed:", subject);
 	else
-		page_put(page, PAGE_PARAGRAPH,
-		    "The output of the %s run ended with these lines:", ordinal(trial, run));
+		page_put(
+		    page, PAGE_PARAGRAPH, "The output of the %s ended with these lines:", subject);
 	page_put_lines(page, shown);
 }
 

@@ -58,8 +58,12 @@ void drill_append_untested(const struct drill *drill, struct bytes *out);
 #define SCENARIO_LIMITS                                                                            \
 	"The drill tested only this request, and sent one at a time. It isn't a sandbox."
 
-/* Appends one character for each of the scenario's marks, and shortens long runs. */
-void scenario_append_picture(const struct drill_scenario *scenario, struct bytes *out);
+#define PICTURE_MAX 38
+struct picture {
+	char text[PICTURE_MAX + 1];
+};
+/* Returns one character for each of the scenario's marks, and shortens long runs. */
+struct picture scenario_picture(const struct drill_scenario *scenario);
 /* Appends a few words that say how the scenario ended. */
 void scenario_append_result(const struct drill_trial *trial, struct bytes *out);
 void scenario_append_summary(const struct drill_view *view, struct bytes *out);
@@ -181,6 +185,7 @@ void drill_put_grid(struct page *page, const struct problems *problems);
 void drill_put_steps(struct page *page, const struct drill_trial *trial);
 
 /* findings.c */
+void drill_say_fix(struct page *page, const struct drill_trial *trial);
 void drill_put_fault(struct page *page, const struct drill_trial *trial);
 /*
  * Describes a trial in plain text. Appends a one-line summary to 'cause', and the details to

@@ -5,9 +5,7 @@
 
 #include <string.h>
 
-/* Longer runs of one character, and longer lines of requests, are shortened with a tilde. */
-#define RUN_MAX 12
-#define PICTURE_MAX 38
+#define RUN_MAX 12 /* A longer run of one character is shortened with a tilde. */
 
 static const char *const conditions[SCENARIO_KINDS] = {
     [SCENARIO_LOAD] = "The drill sent requests without any fault.",
@@ -19,27 +17,27 @@ static const char *const conditions[SCENARIO_KINDS] = {
     [SCENARIO_PASSWORD] = "The password changed, but the service kept using the old one.",
 };
 
-void scenario_append_picture(const struct drill_scenario *scenario, struct bytes *out)
+struct picture scenario_picture(const struct drill_scenario *scenario)
 {
-	struct bytes marks = BYTES_INIT;
-	const char *text;
-	size_t run = 0;
+	struct picture picture = {""};
+	char *const tail = picture.text + PICTURE_MAX - RUN_MAX;
+	size_t run = 0, len = 0;
 
 	for (size_t i = 0; i < scenario->n_marks; i++) {
 		const enum mark_kind kind = scenario->marks[i].kind;
 
 		run = i > 0 && kind == scenario->marks[i - 1].kind ? run + 1 : 1;
-		if (run <= RUN_MAX + 1)
-			bytes_append_char(&marks, (char)(run <= RUN_MAX ? kind : '~'));
+		if (run > RUN_MAX + 1)
+			continue;
+		/* A full picture keeps its beginning, a tilde, and the latest marks. */
+		if (len == PICTURE_MAX) {
+			tail[-1] = '~';
+			memmove(tail, tail + 1, RUN_MAX - 1);
+			len--;
+		}
+		picture.text[len++] = (char)(run <= RUN_MAX ? kind : '~');
 	}
-	text = bytes_text(&marks);
-	if (marks.len > PICTURE_MAX && !bytes_failed(&marks))
-		bytes_append_format(
-		    out, "%.*s~%s", PICTURE_MAX - RUN_MAX - 1, text, text + marks.len - RUN_MAX);
-	else
-		bytes_append_text(out, text);
-	out->failed = out->failed || bytes_failed(&marks);
-	bytes_done(&marks);
+	return picture;
 }
 
 static size_t count_failed(const struct drill_scenario *scenario)
@@ -143,8 +141,6 @@ static void say_outcome(struct page *page, const struct drill_trial *trial)
 
 void scenario_put_facts(struct page *page, const struct drill_trial *trial)
 {
-	struct bytes picture = BYTES_INIT;
-
 	page_quote(page, trial->name);
 	page_say(page, ". %s", conditions[trial->scenario.kind]);
 	if (trial->guesses.has[GUESS_PKCS11_LOGIN_AFTER_OUTAGE])
@@ -152,11 +148,8 @@ void scenario_put_facts(struct page *page, const struct drill_trial *trial)
 				   ? " The PKCS #11 library logged in again by itself."
 				   : " The PKCS #11 library lost its login.");
 	page_fact(page, "Scenario");
-	scenario_append_picture(&trial->scenario, &picture);
-	page_quote(page, bytes_text(&picture));
+	page_quote(page, scenario_picture(&trial->scenario).text);
 	page_fact(page, "Requests");
-	page->out->failed = page->out->failed || bytes_failed(&picture);
-	bytes_done(&picture);
 	say_outcome(page, trial);
 	page_fact(page, "Outcome");
 	if (trial->verdict != DRILL_SAME && trial->lapse.n_failed > 0) {

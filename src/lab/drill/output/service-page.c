@@ -10,62 +10,40 @@
 #define PICTURE_COLUMNS 29
 #define LEGEND ". succeeded  x failed  T timed out  R restarted  [ ] condition  ~ more"
 
-/* The pieces of a scenario's line in the report. */
-struct row {
-	const char *name;
-	struct bytes picture, result;
-	enum page_tone tone;
-};
-
 /* If the only problem depends on the guess about the login, the report shows just a warning. */
 static bool is_warning(const struct problems *problems, const struct drill_trial *trial)
 {
 	return trial->lapse.lacks_login && problems->count == 1 && drill_passes(problems->view);
 }
 
-static struct row row_of(const struct problems *problems, const struct drill_trial *trial)
-{
-	const size_t number = drill_problem_number(problems, trial);
-	struct row row = {trial->name, BYTES_INIT, BYTES_INIT, PAGE_NEUTRAL};
-
-	scenario_append_picture(&trial->scenario, &row.picture);
-	scenario_append_result(trial, &row.result);
-	if (is_warning(problems, trial) || trial->scenario.locked_user[0] != '\0') {
-		bytes_append_text(&row.result, " (warning)");
-		row.tone = PAGE_WARNING;
-	} else if (number > 0) {
-		bytes_append_format(&row.result, " (problem %zu)", number);
-		row.tone = PAGE_BAD;
-	}
-	return row;
-}
-
-static void put_text_row(struct page *page, const struct row *row)
-{
-	bytes_append_format(page->out, "%-*s%-*s ", NAME_COLUMNS, row->name, PICTURE_COLUMNS,
-	    bytes_text(&row->picture));
-	page_append_colored(page, row->tone, bytes_text(&row->result));
-	bytes_append_char(page->out, '\n');
-}
-
-static void put_table_row(struct page *page, const struct row *row)
-{
-	page_put(page, PAGE_CELL, "%s", row->name);
-	page_put_quoted(page, bytes_text(&row->picture));
-	page_say_visible(page, bytes_text(&row->result));
-	page_end_block(page, PAGE_CELL);
-}
-
 static void put_row(struct page *page, const struct problems *problems,
     const struct drill_trial *trial, const char *name)
 {
-	struct row row = row_of(problems, trial);
+	const size_t number = drill_problem_number(problems, trial);
+	struct bytes result = BYTES_INIT;
+	enum page_tone tone = PAGE_NEUTRAL;
 
-	row.name = name;
-	(page->form == PAGE_TEXT ? put_text_row : put_table_row)(page, &row);
-	page->out->failed |= bytes_failed(&row.picture) || bytes_failed(&row.result);
-	bytes_done(&row.picture);
-	bytes_done(&row.result);
+	scenario_append_result(trial, &result);
+	if (is_warning(problems, trial) || trial->scenario.locked_user[0] != '\0') {
+		bytes_append_text(&result, " (warning)");
+		tone = PAGE_WARNING;
+	} else if (number > 0) {
+		bytes_append_format(&result, " (problem %zu)", number);
+		tone = PAGE_BAD;
+	}
+	if (page->form == PAGE_TEXT) {
+		bytes_append_format(page->out, "%-*s%-*s ", NAME_COLUMNS, name, PICTURE_COLUMNS,
+		    scenario_picture(&trial->scenario).text);
+		page_append_colored(page, tone, bytes_text(&result));
+		bytes_append_char(page->out, '\n');
+	} else {
+		page_put(page, PAGE_CELL, "%s", name);
+		page_put_quoted(page, scenario_picture(&trial->scenario).text);
+		page_say_visible(page, bytes_text(&result));
+		page_end_block(page, PAGE_CELL);
+	}
+	page->out->failed |= bytes_failed(&result);
+	bytes_done(&result);
 }
 
 static const struct drill_trial *find_trial(
@@ -116,9 +94,6 @@ static void put_overview(struct page *page, const struct problems *problems)
 
 static void put_login_warning(struct page *page, const struct drill_trial *trial)
 {
-	struct bytes fix = BYTES_INIT;
-
-	drill_append_fix(trial, &fix);
 	page_say(page, "Warning: The service stayed down when its login was lost, but not when the "
 		       "library logged in again, as AWS's library probably does. ");
 	if (trial->lapse.n_failed > 0) {
@@ -126,10 +101,8 @@ static void put_login_warning(struct page *page, const struct drill_trial *trial
 		page_say_visible(page, trial->lapse.errors);
 		page_say(page, ". ");
 	}
-	page_put(page, PAGE_PARAGRAPH, "%s To fail such a drill, add '--fail-on stuck'.",
-	    bytes_text(&fix));
-	page->out->failed |= bytes_failed(&fix);
-	bytes_done(&fix);
+	drill_say_fix(page, trial);
+	page_put(page, PAGE_PARAGRAPH, " To fail such a drill, add '--fail-on stuck'.");
 }
 
 static void put_warnings(struct page *page, const struct problems *problems)

@@ -26,11 +26,6 @@ static size_t count_at_least(const struct drill *drill, enum drill_verdict sever
 	return count;
 }
 
-static size_t count_failed(const struct drill_view *view)
-{
-	return count_at_least(view->drill, view->fail_on);
-}
-
 /*
  * Returns true if a test of request 'a' also counts as a test of request 'b'. Read requests of the
  * same type are interchangeable, because a command that polls can send a different number of them
@@ -82,7 +77,7 @@ static bool has_injected_fault(const struct drill_view *view)
 bool drill_passes(const struct drill_view *view)
 {
 	return view->fail_on == DRILL_VERDICTS ||
-	       (count_failed(view) == 0 && has_injected_fault(view) &&
+	       (count_at_least(view->drill, view->fail_on) == 0 && has_injected_fault(view) &&
 		   drill_count_untested(view->drill) == 0);
 }
 
@@ -134,7 +129,7 @@ static void append_failure(const struct drill_view *view, struct bytes *out)
 {
 	const struct drill *drill = view->drill;
 
-	if (count_failed(view) > 0) {
+	if (count_at_least(view->drill, view->fail_on) > 0) {
 		describe_trials(drill, "failed", view->fail_on, out);
 		bytes_append_char(out, '.');
 	} else if (!has_injected_fault(view)) {

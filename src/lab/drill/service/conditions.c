@@ -5,50 +5,36 @@
 #include "lab/drill/service/private.h"
 
 #include "base/secret.h"
-#include "localhsm/fault.h"
 #include "partition/partition.h"
 #include "store/store.h"
 #include "topology/topology.h"
 
 #include <stdlib.h>
 
-typedef int estate_step_fn(struct estate *estate, void *context, struct error *err);
-
-static void with_estate(struct supervisor *supervisor, estate_step_fn *step, void *context)
+/* Returns NULL if this call or an earlier step has failed. The caller must close the estate. */
+static struct estate *open_estate(struct supervisor *supervisor)
 {
 	const char *home = pool_format(&supervisor->pool, "%s" TRIAL_ESTATE, supervisor->directory);
 	struct error *err = &supervisor->failure;
 	struct estate *estate = NULL;
 
-	if (err->code == 0 &&
-	    estate_open(home, false, NULL, supervisor->request->ports, &estate, err) == 0)
-		(void)step(estate, context, err);
-	estate_close(estate);
+	if (err->code == 0)
+		(void)!estate_open(home, false, NULL, supervisor->request->ports, &estate, err);
+	return estate;
 }
 
-static int switch_fault(struct estate *estate, void *context, struct error *err)
+void condition_switch(struct supervisor *supervisor, enum fault_kind kind, bool is_on)
 {
-	const enum fault_switch change = *(const enum fault_switch *)context;
-	const enum fault_kind kind = change < OUTAGE_BEGINS ? FAULT_THROTTLED : FAULT_UNREACHABLE;
+	struct estate *estate = open_estate(supervisor);
+	struct error *err = &supervisor->failure;
 	size_t n_cleared;
 
-	if (change == THROTTLING_BEGINS || change == OUTAGE_BEGINS)
-		return estate_fault_add(estate, &(struct fault_request){.kind = kind}, err);
-	return estate_fault_clear(estate, NULL, kind, &n_cleared, err);
+	if (estate && is_on)
+		(void)!estate_fault_add(estate, &(struct fault_request){.kind = kind}, err);
+	else if (estate)
+		(void)!estate_fault_clear(estate, NULL, kind, &n_cleared, err);
+	estate_close(estate);
 }
-
-void condition_switch(struct supervisor *supervisor, enum fault_switch change)
-{
-	with_estate(supervisor, switch_fault, &change);
-}
-
-struct replacement {
-	const char *cluster_id;
-	struct cluster_view *clusters; /* The cluster as it was before the first replacement. */
-	size_t n_clusters;
-	const struct hsm_view *hsm;
-	bool is_deleted;
-};
 
 static int find_region(
     struct estate *estate, const char *cluster_id, struct estate **regional, struct error *err)
@@ -59,29 +45,32 @@ static int find_region(
 	return rc == 0 ? estate_in_region(estate, region, regional, err) : rc;
 }
 
-static int describe_cluster(struct estate *estate, void *context, struct error *err)
+/* Returns the number of clusters in '*clusters', which is 0 after a failure. */
+static size_t describe_cluster(
+    struct supervisor *supervisor, const char *cluster_id, struct cluster_view **clusters)
 {
-	struct replacement *replacement = context;
 	const struct describe_clusters_request request = {
-	    .cluster_ids = &replacement->cluster_id, .n_cluster_ids = 1};
+	    .cluster_ids = &cluster_id, .n_cluster_ids = 1};
+	struct estate *estate = open_estate(supervisor), *regional = NULL;
+	struct error *err = &supervisor->failure;
 	char *next_token = NULL;
-	int rc = find_region(estate, replacement->cluster_id, &estate, err);
+	size_t count = 0;
 
-	if (rc == 0)
-		rc = estate_describe_clusters(estate, &request, &replacement->clusters,
-		    &replacement->n_clusters, &next_token, err);
+	if (estate && find_region(estate, cluster_id, &regional, err) == 0)
+		(void)!estate_describe_clusters(
+		    regional, &request, clusters, &count, &next_token, err);
 	free(next_token);
-	return rc;
+	estate_close(estate);
+	return count;
 }
 
 /*
  * Deletes the HSM, or creates its successor. The successor gets the same address, so that the
  * scenario tests the service and not whether its client configuration has been updated.
  */
-static int advance_replacement(struct estate *estate, void *context, struct error *err)
+static int advance_replacement(
+    struct estate *estate, const struct hsm_view *old, bool is_deleted, struct error *err)
 {
-	const struct replacement *replacement = context;
-	const struct hsm_view *old = replacement->hsm;
 	struct hsm_view result;
 	int rc = find_region(estate, old->cluster_id, &estate, err);
 
@@ -90,7 +79,7 @@ static int advance_replacement(struct estate *estate, void *context, struct erro
 	if (rc != 0)
 		return rc;
 	estate_skip_lag(estate);
-	if (replacement->is_deleted)
+	if (is_deleted)
 		rc = estate_create_hsm(
 		    estate, old->cluster_id, old->availability_zone, old->eni_ip, &result, err);
 	else
@@ -103,32 +92,28 @@ static int advance_replacement(struct estate *estate, void *context, struct erro
 void condition_replace_hsms(struct supervisor *supervisor, void (*between)(struct supervisor *))
 {
 	for (size_t i = 0; i < supervisor->activity.clusters.count; i++) {
-		struct replacement replacement = {supervisor->activity.clusters.items[i]};
-		size_t n_hsms;
+		struct cluster_view *clusters = NULL;
+		const size_t n_clusters =
+		    describe_cluster(supervisor, supervisor->activity.clusters.items[i], &clusters);
+		const size_t n_hsms = n_clusters > 0 ? clusters->n_hsms : 0;
 
-		with_estate(supervisor, describe_cluster, &replacement);
-		n_hsms = replacement.n_clusters > 0 ? replacement.clusters->n_hsms : 0;
 		supervisor->trial.scenario.facts.has_few_hsms |= n_hsms < 3;
 		for (size_t step = 0; step < 2 * n_hsms; step++) {
-			replacement.hsm = &replacement.clusters->hsms[step / 2];
-			replacement.is_deleted = step % 2 == 1;
-			with_estate(supervisor, advance_replacement, &replacement);
+			struct estate *estate = open_estate(supervisor);
+
+			if (estate)
+				(void)advance_replacement(estate, &clusters->hsms[step / 2],
+				    step % 2 == 1, &supervisor->failure);
+			estate_close(estate);
 			between(supervisor);
 		}
-		cluster_views_free(replacement.clusters, replacement.n_clusters);
+		cluster_views_free(clusters, n_clusters);
 	}
 }
 
-/* A pass over the accounts that the service has logged in to, on every HSM. */
-struct account_pass {
-	struct supervisor *supervisor;
-	bool changes_passwords;
-};
-
-static int visit_accounts(
-    const struct account_pass *pass, struct store *store, int64_t partition, struct error *err)
+static int visit_accounts(struct supervisor *supervisor, struct store *store, int64_t partition,
+    bool changes_passwords, struct error *err)
 {
-	struct supervisor *supervisor = pass->supervisor;
 	const struct drill_names *users = &supervisor->activity.users;
 	int rc = 0;
 
@@ -137,7 +122,7 @@ static int visit_accounts(
 		bool exists = false;
 
 		rc = store_user_get(store, partition, users->items[i], &user, &exists, err);
-		if (rc == 0 && exists && pass->changes_passwords) {
+		if (rc == 0 && exists && changes_passwords) {
 			/* The drill knows no password, so it alters the stored hash instead. */
 			user.verifier.hash[0] ^= 1;
 			rc = store_user_update(store, partition, &user, err);
@@ -149,34 +134,40 @@ static int visit_accounts(
 	return rc;
 }
 
-static int visit_clusters(struct estate *estate, void *context, struct error *err)
+/* Visits the accounts that the service has logged in to, on every HSM. */
+static void visit_clusters(struct supervisor *supervisor, bool changes_passwords)
 {
-	const struct account_pass *pass = context;
-	const struct drill_names *clusters = &pass->supervisor->activity.clusters;
-	struct store *store = estate_store(estate);
-	int rc = store_begin(store, STORE_NO_FLUSH, err);
+	const struct drill_names *clusters = &supervisor->activity.clusters;
+	struct estate *estate = open_estate(supervisor);
+	struct store *store = estate ? estate_store(estate) : NULL;
+	struct error *err = &supervisor->failure;
+	int rc = 0;
 
-	if (rc != 0)
-		return rc;
+	if (!store || store_begin(store, STORE_NO_FLUSH, err) != 0) {
+		estate_close(estate);
+		return;
+	}
 	for (size_t i = 0; rc == 0 && i < clusters->count; i++) {
 		struct topology_cluster cluster = {.n_hsms = 0};
 		bool exists = false;
 
 		rc = topology_find(store, clusters->items[i], NULL, 0, &cluster, &exists, err);
 		for (size_t hsm = 0; rc == 0 && exists && hsm < cluster.n_hsms; hsm++)
-			rc = visit_accounts(pass, store, cluster.hsms[hsm].partition, err);
+			rc = visit_accounts(
+			    supervisor, store, cluster.hsms[hsm].partition, changes_passwords, err);
 		topology_cluster_done(&cluster);
 	}
-	return store_end(store, rc, err);
+	(void)!store_end(store, rc, err);
+	estate_close(estate);
 }
 
 void condition_change_passwords(struct supervisor *supervisor)
 {
-	with_estate(supervisor, visit_clusters, &(struct account_pass){supervisor, true});
+	visit_clusters(supervisor, true);
 }
 
 bool condition_find_lockout(struct supervisor *supervisor)
 {
-	with_estate(supervisor, visit_clusters, &(struct account_pass){supervisor, false});
+	visit_clusters(supervisor, false);
 	return supervisor->trial.scenario.locked_user[0] != '\0';
 }

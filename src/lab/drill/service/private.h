@@ -8,6 +8,7 @@
 #define LOCALHSM_LAB_DRILL_SERVICE_PRIVATE_H
 
 #include "lab/drill/service.h"
+#include "localhsm/fault.h"
 
 #include <sys/types.h>
 
@@ -63,8 +64,7 @@ struct scenario_mark request_run(struct supervisor *supervisor);
 
 /* conditions.c */
 
-enum fault_switch { THROTTLING_BEGINS, THROTTLING_ENDS, OUTAGE_BEGINS, OUTAGE_ENDS };
-void condition_switch(struct supervisor *supervisor, enum fault_switch change);
+void condition_switch(struct supervisor *supervisor, enum fault_kind kind, bool is_on);
 /*
  * Replaces each HSM of the clusters that the service uses. Calls 'between' after each deletion, and
  * after each creation.

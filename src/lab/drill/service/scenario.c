@@ -1,4 +1,4 @@
-/* Names the scenarios, and transfers their results between processes. */
+/* Names the scenarios, and counts their marks. */
 #include "lab/drill/service/private.h"
 
 #include <string.h>
@@ -33,27 +33,4 @@ size_t scenario_count(const struct drill_scenario *scenario, enum mark_kind kind
 	for (size_t i = 0; i < scenario->n_marks; i++)
 		count += scenario->marks[i].kind == kind;
 	return count;
-}
-
-void scenario_write(const struct drill_scenario *scenario, struct bytes *out)
-{
-	bytes_append_blob(out, &scenario->facts, sizeof(scenario->facts));
-	bytes_append_text_blob(out, scenario->locked_user ? scenario->locked_user : "");
-	bytes_append_text_blob(out, scenario->request_output ? scenario->request_output : "");
-	bytes_append_u32(out, (uint32_t)scenario->n_marks);
-	for (size_t i = 0; i < scenario->n_marks; i++)
-		bytes_append_blob(out, &scenario->marks[i], sizeof(scenario->marks[i]));
-}
-
-void scenario_read(struct pool *pool, struct bytes_reader *reader, struct drill_scenario *scenario)
-{
-	size_t count;
-
-	bytes_read_exactly(reader, &scenario->facts, sizeof(scenario->facts));
-	scenario->locked_user = trial_read_text(pool, reader);
-	scenario->request_output = trial_read_text(pool, reader);
-	count = bytes_read_u32(reader);
-	for (size_t i = 0; i < count && !reader->failed; i++)
-		bytes_read_exactly(reader, POOL_ADD(pool, scenario->marks, scenario->n_marks),
-		    sizeof(*scenario->marks));
 }

@@ -208,47 +208,22 @@ static void check_recovery(struct supervisor *supervisor)
 	trial->lapse.errors = tallies_describe_errors(&supervisor->pool, errors);
 }
 
-static void begin_fault(struct supervisor *supervisor, enum fault_switch change)
+/* Sends requests during a fault, and then waits for the service to work again. */
+static void play_fault(struct supervisor *supervisor, enum fault_kind fault, unsigned n_requests)
 {
-	condition_switch(supervisor, change);
+	const bool starts_in_fault = supervisor->trial.scenario.kind == SCENARIO_START_IN_OUTAGE;
+
+	if (starts_in_fault)
+		keeper_stop(supervisor);
+	condition_switch(supervisor, fault, true);
 	mark_now(supervisor, MARK_BEGIN);
 	supervisor->expects_failures = true;
-}
-
-static void end_fault(struct supervisor *supervisor, enum fault_switch change)
-{
-	condition_switch(supervisor, change);
+	if (starts_in_fault)
+		restart_in_condition(supervisor);
+	send_many(supervisor, n_requests);
+	condition_switch(supervisor, fault, false);
 	mark_now(supervisor, MARK_END);
 	check_recovery(supervisor);
-}
-
-static void play_throttle(struct supervisor *supervisor)
-{
-	begin_fault(supervisor, THROTTLING_BEGINS);
-	send_many(supervisor, THROTTLED_REQUESTS);
-	end_fault(supervisor, THROTTLING_ENDS);
-}
-
-static void play_outage(struct supervisor *supervisor)
-{
-	begin_fault(supervisor, OUTAGE_BEGINS);
-	send_many(supervisor, OUTAGE_REQUESTS);
-	end_fault(supervisor, OUTAGE_ENDS);
-}
-
-static void play_idle_outage(struct supervisor *supervisor)
-{
-	begin_fault(supervisor, OUTAGE_BEGINS);
-	end_fault(supervisor, OUTAGE_ENDS);
-}
-
-static void play_start_in_outage(struct supervisor *supervisor)
-{
-	keeper_stop(supervisor);
-	begin_fault(supervisor, OUTAGE_BEGINS);
-	restart_in_condition(supervisor);
-	send_many(supervisor, OUTAGE_REQUESTS / 2);
-	end_fault(supervisor, OUTAGE_ENDS);
 }
 
 static void send_two(struct supervisor *supervisor)
@@ -274,8 +249,8 @@ static void play_password(struct supervisor *supervisor)
 	supervisor->expects_failures = true;
 	send_many(supervisor, OUTAGE_REQUESTS);
 	if (!condition_find_lockout(supervisor)) {
-		condition_switch(supervisor, OUTAGE_BEGINS);
-		condition_switch(supervisor, OUTAGE_ENDS);
+		condition_switch(supervisor, FAULT_UNREACHABLE, true);
+		condition_switch(supervisor, FAULT_UNREACHABLE, false);
 		send_many(supervisor, OUTAGE_REQUESTS);
 	}
 	if (!condition_find_lockout(supervisor)) {
@@ -321,16 +296,28 @@ static enum scenario_obstacle measure(struct supervisor *supervisor)
 	return count_work(supervisor) > 0 ? OBSTACLE_NONE : OBSTACLE_NO_OPERATION;
 }
 
+static void play_condition(struct supervisor *supervisor, enum scenario_kind kind)
+{
+	static const unsigned n_requests[SCENARIO_KINDS] = {
+	    [SCENARIO_THROTTLE] = THROTTLED_REQUESTS,
+	    [SCENARIO_OUTAGE] = OUTAGE_REQUESTS,
+	    [SCENARIO_IDLE_OUTAGE] = 0,
+	    [SCENARIO_START_IN_OUTAGE] = OUTAGE_REQUESTS / 2};
+
+	if (kind == SCENARIO_LOAD)
+		play_load(supervisor);
+	else if (kind == SCENARIO_REPLACE)
+		play_replace(supervisor);
+	else if (kind == SCENARIO_PASSWORD)
+		play_password(supervisor);
+	else
+		play_fault(supervisor,
+		    kind == SCENARIO_THROTTLE ? FAULT_THROTTLED : FAULT_UNREACHABLE,
+		    n_requests[kind]);
+}
+
 static void play(struct supervisor *supervisor)
 {
-	static void (*const scenarios[SCENARIO_KINDS])(struct supervisor *) = {
-	    [SCENARIO_LOAD] = play_load,
-	    [SCENARIO_THROTTLE] = play_throttle,
-	    [SCENARIO_OUTAGE] = play_outage,
-	    [SCENARIO_IDLE_OUTAGE] = play_idle_outage,
-	    [SCENARIO_START_IN_OUTAGE] = play_start_in_outage,
-	    [SCENARIO_REPLACE] = play_replace,
-	    [SCENARIO_PASSWORD] = play_password};
 	struct drill_trial *trial = &supervisor->trial;
 	struct scenario_facts *facts = facts_of(supervisor);
 
@@ -341,7 +328,7 @@ static void play(struct supervisor *supervisor)
 	if (facts->obstacle == OBSTACLE_NONE)
 		facts->obstacle = measure(supervisor);
 	if (facts->obstacle == OBSTACLE_NONE)
-		scenarios[trial->scenario.kind](supervisor);
+		play_condition(supervisor, trial->scenario.kind);
 	keep_log(supervisor);
 	if (trial->lapse.reason == REASON_NO_RECOVERY)
 		try_restart(supervisor);

@@ -22,10 +22,8 @@ static unsigned start_limit(const struct drill_request *request, bool is_first)
 
 static void add_scenario(struct drill *drill, const char *name, enum scenario_kind kind, int guess)
 {
-	for (size_t i = 0; i < drill->n_trials; i++) {
-		if (strcmp(drill->trials[i].name, name) == 0)
-			return;
-	}
+	if (drill_find_trial(drill, name))
+		return;
 	*POOL_ADD(&drill->pool, drill->trials, drill->n_trials) = (struct drill_trial){
 	    .name = name, .fault = TRIAL_NO_FAULT, .guess = guess, .scenario.kind = kind};
 }
