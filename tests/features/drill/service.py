@@ -37,9 +37,7 @@ class ServiceTest(ServiceCase):
         self.assertIn("CKR_KEY_HANDLE_INVALID", trials["idle-outage"]["errors"])
 
     def test_request_that_uses_the_hsm_only_by_itself_is_an_error(self):
-        # The request waits for the socket. Otherwise, the service's startup could count as work for the request.
         result = self.run_service("", "--fail-on", "never", "--requests", "2", request=(
-            "test -S socket && "
             "cloudhsm-cli key wrap aes-pkcs5-pad --payload-filter attr.label=data --wrapping-filter attr.label=kek"))
         self.assertEqual(1, result.status, result)
         self.assertIn("never reached an HSM", result.data)

@@ -296,6 +296,26 @@ static enum scenario_obstacle measure(struct supervisor *supervisor)
 	return count_work(supervisor) > 0 ? OBSTACLE_NONE : OBSTACLE_NO_OPERATION;
 }
 
+/*
+ * A request that bypasses the service can succeed while the service is still starting. If only some
+ * requests of 'load' coincided with an operation, those operations might belong to the startup.
+ */
+static enum scenario_obstacle measure_after_startup(struct supervisor *supervisor)
+{
+	struct drill_scenario *scenario = &supervisor->trial.scenario;
+	struct scenario_facts *facts = &scenario->facts;
+	const enum scenario_obstacle obstacle = measure(supervisor);
+
+	if (obstacle != OBSTACLE_NONE || scenario->kind != SCENARIO_LOAD ||
+	    facts->n_unexpected > 0 || count_work(supervisor) >= facts->n_measured)
+		return obstacle;
+	(void)ports_sleep(supervisor->request->ports, PAUSE_MAX_MS);
+	(void)request_run(supervisor);
+	scenario->n_marks = 0;
+	facts->n_measured = 0;
+	return measure(supervisor);
+}
+
 static void play_condition(struct supervisor *supervisor, enum scenario_kind kind)
 {
 	static const unsigned n_requests[SCENARIO_KINDS] = {
@@ -326,7 +346,7 @@ static void play(struct supervisor *supervisor)
 	facts->obstacle = await_start(supervisor, supervisor->start_limit_ms);
 	facts->startup_ms = (unsigned)(drill_monotonic_ms() - supervisor->started);
 	if (facts->obstacle == OBSTACLE_NONE)
-		facts->obstacle = measure(supervisor);
+		facts->obstacle = measure_after_startup(supervisor);
 	if (facts->obstacle == OBSTACLE_NONE)
 		play_condition(supervisor, trial->scenario.kind);
 	keep_log(supervisor);
