@@ -79,23 +79,16 @@ static bool counts(const struct hsm_view *hsm)
 	       hsm->state != HSM_DELETED;
 }
 
-static int servers_of(const struct cluster_view *cluster, const char *region,
-    struct servers *servers, struct error *err)
+static int list_addresses(struct servers *servers, const char *region, struct error *err)
 {
-	char **addresses = calloc(cluster->n_hsms + 1, sizeof(*addresses));
+	const struct cluster_view *cluster = servers->cluster;
 
-	*servers = (struct servers){addresses, 0};
-	if (!addresses)
+	servers->addresses = calloc(cluster->n_hsms + 1, sizeof(*servers->addresses));
+	if (!servers->addresses)
 		return error_raise(err, ERR_MEMORY);
 	for (size_t i = 0; i < cluster->n_hsms; i++) {
-		char *address;
-
-		if (!counts(&cluster->hsms[i]))
-			continue;
-		address = strdup(cluster->hsms[i].eni_ip);
-		if (!address)
-			return error_raise(err, ERR_MEMORY);
-		addresses[servers->count++] = address;
+		if (counts(&cluster->hsms[i]))
+			servers->addresses[servers->count++] = cluster->hsms[i].eni_ip;
 	}
 	if (servers->count == 0)
 		return error_raise(
@@ -136,13 +129,13 @@ static int ask(
 		    err, ERR_CLUSTER_ABSENT, cluster_id[0] != '\0' ? cluster_id : "''");
 	if (rc != 0)
 		return rc;
-	if (count == 0 || clusters[0].state == CLUSTER_DELETED)
-		rc = refuse_absent(estate, cluster_id, err);
-	else
-		rc = servers_of(&clusters[0], estate_chosen_region(estate), servers, err);
-	cluster_views_free(clusters, count);
 	free(next_token);
-	return rc;
+	if (count == 0 || clusters[0].state == CLUSTER_DELETED) {
+		cluster_views_free(clusters, count);
+		return refuse_absent(estate, cluster_id, err);
+	}
+	servers->cluster = clusters;
+	return list_addresses(servers, estate_chosen_region(estate), err);
 }
 
 int servers_find(struct app *app, const char *cluster_id, const char *region,
@@ -169,13 +162,7 @@ int servers_find(struct app *app, const char *cluster_id, const char *region,
 
 void servers_done(struct servers *servers)
 {
-	for (size_t i = 0; i < servers->count; i++)
-		free(servers->addresses[i]);
+	cluster_views_free(servers->cluster, servers->cluster ? 1 : 0);
 	free(servers->addresses);
 	*servers = (struct servers){NULL, 0};
-}
-
-const char *const *servers_list(const struct servers *servers)
-{
-	return (const char *const *)servers->addresses;
 }

@@ -17,12 +17,12 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+struct cluster_view;
 struct error;
 
 struct app {
 	/* The client configuration and the estate. app_record() closes them after each command. */
 	struct host host;
-	const char *name; /* The name of the program. */
 };
 ASSERT_HOST_FIRST(struct app);
 
@@ -56,8 +56,9 @@ bool configure_names_cluster(const struct args *args);
 
 /* The IP addresses of a cluster's HSMs. */
 struct servers {
-	char **addresses;
+	const char **addresses; /* The strings belong to 'cluster'. */
 	size_t count;
+	struct cluster_view *cluster;
 };
 /*
  * Looks up the addresses of a cluster's HSMs, as AWS's tool does with DescribeClusters. 'region'
@@ -69,17 +70,11 @@ struct servers {
 MUST_CHECK int servers_find(struct app *app, const char *cluster_id, const char *region,
     struct servers *servers, struct error *err);
 void servers_done(struct servers *servers);
-/* Returns the addresses as the const array that the functions in config.h expect. */
-const char *const *servers_list(const struct servers *servers);
 
 extern const struct command command_configure, command_add_cluster, command_remove_cluster;
 /* The commands of configure-pkcs11. */
 extern const struct command command_configure_pkcs11, command_add_cluster_pkcs11;
 extern const struct command command_configure_jce, command_configure_dyn,
     command_configure_openssl_provider;
-
-/* The man page sections that aren't generated from the command table. */
-#define MANUAL_SECTIONS 2
-extern const struct manual_section manual_sections[MANUAL_SECTIONS];
 
 #endif

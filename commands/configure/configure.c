@@ -272,7 +272,7 @@ static int set_cluster(struct app *app, const struct args *args, struct error *e
 	rc = app_choose_ca_file(app, cluster_id, err);
 	if (rc == 0)
 		rc = config_set_cluster(
-		    app->host.config, cluster_id, servers_list(&servers), servers.count, err);
+		    app->host.config, cluster_id, servers.addresses, servers.count, err);
 	servers_done(&servers);
 	return rc;
 }

@@ -6,7 +6,7 @@
 
 int main(int argc, char **argv)
 {
-	struct app app = {.name = PROGRAM.name};
+	struct app app = {0};
 
 	host_init(&app.host, host_program_prefix);
 	host_judge_leniencies(&app.host);

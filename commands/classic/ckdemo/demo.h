@@ -66,9 +66,11 @@ ASSERT_HOST_FIRST(struct demo);
 struct entry {
 	unsigned number;
 	const char *title; /* NULL marks the end of a table of menu items. */
-	void (*ask)(struct demo *demo, struct form *form); /* NULL if the item has no prompts. */
+	void (*ask)(struct demo *demo, struct form *form); /* Shows other prompts. May be NULL. */
 	int (*act)(struct demo *demo, struct form *form, struct error *err);
 	bool is_sessionless;
+	/* If set, these prompts come first. They fill in form->object and form->template. */
+	const char *handle_prompt, *template_title;
 };
 extern const struct entry session_entries[], info_entries[], object_entries[], data_entries[],
     key_entries[], hsm_entries[];

@@ -100,6 +100,10 @@ static void run_entry(struct demo *demo, const struct entry *entry)
 
 	if (!entry->is_sessionless)
 		ask_session(demo);
+	if (entry->handle_prompt)
+		form.object = ask_handle(demo, entry->handle_prompt);
+	if (entry->template_title)
+		ask_template(demo, entry->template_title, true, &form.template);
 	if (entry->ask)
 		entry->ask(demo, &form);
 	if (demo->fatal_error.code == ERR_OK) {

@@ -35,11 +35,6 @@ int demo_list(struct demo *demo, const struct luna_template *filter, struct erro
 	return rc;
 }
 
-static void ask_create(struct demo *demo, struct form *form)
-{
-	ask_template(demo, "create object", true, &form->template);
-}
-
 static int create(struct demo *demo, struct form *form, struct error *err)
 {
 	int rc = luna_object_create(demo->session, &form->template, &form->object, err);
@@ -47,12 +42,6 @@ static int create(struct demo *demo, struct form *form, struct error *err)
 	if (rc == 0)
 		demo_print_handle(demo, "Created Object", form->object);
 	return rc;
-}
-
-static void ask_copy(struct demo *demo, struct form *form)
-{
-	form->object = ask_handle(demo, "Which object do you want to copy");
-	ask_template(demo, "copy object", true, &form->template);
 }
 
 static int copy(struct demo *demo, struct form *form, struct error *err)
@@ -65,19 +54,9 @@ static int copy(struct demo *demo, struct form *form, struct error *err)
 	return rc;
 }
 
-static void ask_destroy(struct demo *demo, struct form *form)
-{
-	form->object = ask_handle(demo, "Which object do you want to destroy");
-}
-
 static int destroy(struct demo *demo, struct form *form, struct error *err)
 {
 	return luna_object_destroy(demo->session, form->object, err);
-}
-
-static void ask_object(struct demo *demo, struct form *form)
-{
-	form->object = ask_handle(demo, "Enter handle of object");
 }
 
 static int show_size(struct demo *demo, struct form *form, struct error *err)
@@ -92,7 +71,6 @@ static int show_size(struct demo *demo, struct form *form, struct error *err)
 
 static void ask_get(struct demo *demo, struct form *form)
 {
-	ask_object(demo, form);
 	ask_template(demo, "get attribute", false, &form->template);
 }
 
@@ -110,12 +88,6 @@ static int get(struct demo *demo, struct form *form, struct error *err)
 	}
 	luna_template_done(&attributes);
 	return rc;
-}
-
-static void ask_set(struct demo *demo, struct form *form)
-{
-	form->object = ask_handle(demo, "\nWhich object do you want to modify");
-	ask_template(demo, "set attribute", true, &form->template);
 }
 
 static int set(struct demo *demo, struct form *form, struct error *err)
@@ -141,11 +113,6 @@ static int find(struct demo *demo, struct form *form, struct error *err)
 	return demo_list(demo, &form->template, err);
 }
 
-static void ask_display(struct demo *demo, struct form *form)
-{
-	form->object = ask_handle(demo, "Enter handle of object to display");
-}
-
 static int display(struct demo *demo, struct form *form, struct error *err)
 {
 	int rc = luna_object_get(demo->session, form->object, &form->template, err);
@@ -158,13 +125,15 @@ static int display(struct demo *demo, struct form *form, struct error *err)
 }
 
 const struct entry object_entries[] = {
-    {20, "Create Object", ask_create, create},
-    {21, "Copy Object", ask_copy, copy},
-    {22, "Destroy Object", ask_destroy, destroy},
-    {23, "Object Size", ask_object, show_size},
-    {24, "Get Attribute", ask_get, get},
-    {25, "Set Attribute", ask_set, set},
+    {20, "Create Object", NULL, create, .template_title = "create object"},
+    {21, "Copy Object", NULL, copy, .handle_prompt = "Which object do you want to copy",
+	.template_title = "copy object"},
+    {22, "Destroy Object", NULL, destroy, .handle_prompt = "Which object do you want to destroy"},
+    {23, "Object Size", NULL, show_size, .handle_prompt = "Enter handle of object"},
+    {24, "Get Attribute", ask_get, get, .handle_prompt = "Enter handle of object"},
+    {25, "Set Attribute", NULL, set, .handle_prompt = "\nWhich object do you want to modify",
+	.template_title = "set attribute"},
     {26, "Find Object", ask_find, find},
-    {27, "Display Object", ask_display, display},
+    {27, "Display Object", NULL, display, .handle_prompt = "Enter handle of object to display"},
     {0},
 };

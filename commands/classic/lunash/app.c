@@ -43,6 +43,11 @@ int lunash_prepare(struct command_context *context, const struct command *comman
 	if (rc == 0 && (command->needs & LUNASH_PARTITION) && lunash_option(app, "partition"))
 		rc = luna_partition_find(app->store, app->so.serial,
 		    lunash_option(app, "partition"), &app->partition, err);
+	if (rc == 0 && (command->needs & LUNASH_CLIENT)) {
+		rc = luna_client_get(
+		    app->store, app->so.serial, lunash_option(app, "client"), &app->client, err);
+		app->is_unknown_client = rc == ERR_LUNA_MISSING;
+	}
 	return rc;
 }
 

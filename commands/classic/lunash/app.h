@@ -20,6 +20,7 @@ enum lunash_need {
 	LUNASH_SO = 1U << 1,        /* The HSM Administrator must be logged in. */
 	LUNASH_PARTITION = 1U << 2, /* Load the partition that the -partition option specifies. */
 	LUNASH_PRINTS_SUCCESS = 1U << 3, /* Print "'<command>' successful." after the output. */
+	LUNASH_CLIENT = 1U << 4,         /* Load the client that the -client option specifies. */
 };
 
 struct lunash_app {
@@ -36,6 +37,7 @@ struct lunash_app {
 	struct reply *reply;
 	struct luna_appliance appliance;
 	struct luna_partition partition;
+	struct luna_client client;
 	bool is_unknown_client; /* True if the command specified a client that isn't registered. */
 	struct secret password, new_password, domain;
 };

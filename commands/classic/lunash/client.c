@@ -18,15 +18,6 @@ static bool is_address(const char *host)
 	return inet_pton(AF_INET, host, &address) == 1;
 }
 
-static int find(struct lunash_app *app, struct luna_client *client, struct error *err)
-{
-	int rc =
-	    luna_client_get(app->store, app->so.serial, lunash_option(app, "client"), client, err);
-
-	app->is_unknown_client = rc == ERR_LUNA_MISSING;
-	return rc;
-}
-
 static int register_client(struct lunash_app *app, struct error *err)
 {
 	const char *ip = lunash_option(app, "ip");
@@ -52,17 +43,14 @@ const struct command lunash_client_register = {
 
 static int delete_client(struct lunash_app *app, struct error *err)
 {
-	struct luna_client client;
-	int rc = find(app, &client, err);
+	int rc = lunash_proceed(app, err,
+	    "CAUTION:  Are you sure you wish to delete client named:\n"
+	    "            %s\n"
+	    "          Type 'proceed' to delete the client, or 'quit'\n"
+	    "          to quit now.\n",
+	    app->client.name);
 
-	if (rc == 0)
-		rc = lunash_proceed(app, err,
-		    "CAUTION:  Are you sure you wish to delete client named:\n"
-		    "            %s\n"
-		    "          Type 'proceed' to delete the client, or 'quit'\n"
-		    "          to quit now.\n",
-		    client.name);
-	return rc == 0 ? luna_client_delete(app->store, app->so.serial, client.name, err) : rc;
+	return rc == 0 ? luna_client_delete(app->store, app->so.serial, app->client.name, err) : rc;
 }
 
 const struct command lunash_client_delete = {
@@ -72,7 +60,7 @@ const struct command lunash_client_delete = {
 		   "client remain on the HSM.",
     OPTIONS_OF(CLIENT_OPTION, FORCE_OPTION),
     EXAMPLE("Delete a client", "client delete -client localhost -force"),
-    ACTION(delete_client, LUNASH_PRINTS_SUCCESS),
+    ACTION(delete_client, LUNASH_CLIENT | LUNASH_PRINTS_SUCCESS),
 };
 
 static int list(struct lunash_app *app, struct error *err)
@@ -100,19 +88,17 @@ const struct command lunash_client_list = {
 
 static int show(struct lunash_app *app, struct error *err)
 {
-	struct luna_client client;
-	int rc = find(app, &client, err);
+	const struct luna_client *client = &app->client;
+	int rc = 0;
 
-	if (rc != 0)
-		return rc;
-	reply_print(app->reply, "\nClientID:     %s\n%-14s%s\nPartitions:  ", client.name,
-	    is_address(client.host) ? "IPAddress:" : "Hostname:", client.host);
-	for (size_t i = 0; rc == 0 && i < client.n_partitions; i++) {
-		rc = luna_partition_get(app->store, client.partitions[i], &app->partition, err);
+	reply_print(app->reply, "\nClientID:     %s\n%-14s%s\nPartitions:  ", client->name,
+	    is_address(client->host) ? "IPAddress:" : "Hostname:", client->host);
+	for (size_t i = 0; rc == 0 && i < client->n_partitions; i++) {
+		rc = luna_partition_get(app->store, client->partitions[i], &app->partition, err);
 		if (rc == 0)
 			reply_print(app->reply, "%s \"%s\"", i > 0 ? "," : "", app->partition.name);
 	}
-	reply_print(app->reply, "%s\n", client.n_partitions > 0 ? "" : " <none>");
+	reply_print(app->reply, "%s\n", client->n_partitions > 0 ? "" : " <none>");
 	return rc;
 }
 
@@ -123,16 +109,12 @@ const struct command lunash_client_show = {
 		   "to the client.",
     OPTIONS_OF(CLIENT_OPTION),
     EXAMPLE("Show a client", "client show -client localhost"),
-    ACTION(show, 0),
+    ACTION(show, LUNASH_CLIENT),
 };
 
 static int assign(struct lunash_app *app, struct error *err)
 {
-	struct luna_client client;
-	int rc = find(app, &client, err);
-
-	return rc != 0 ? rc
-		       : luna_client_assign(app->store, client.name, app->partition.serial, err);
+	return luna_client_assign(app->store, app->client.name, app->partition.serial, err);
 }
 
 const struct command lunash_client_assign = {
@@ -142,16 +124,12 @@ const struct command lunash_client_assign = {
 		   "PKCS #11 slot.",
     OPTIONS_OF(CLIENT_OPTION, PARTITION_OPTION),
     EXAMPLE("Assign a partition", "client assignPartition -client web -partition partition1"),
-    ACTION(assign, LUNASH_PARTITION | LUNASH_PRINTS_SUCCESS),
+    ACTION(assign, LUNASH_CLIENT | LUNASH_PARTITION | LUNASH_PRINTS_SUCCESS),
 };
 
 static int revoke_partition(struct lunash_app *app, struct error *err)
 {
-	struct luna_client client;
-	int rc = find(app, &client, err);
-
-	return rc != 0 ? rc
-		       : luna_client_revoke(app->store, client.name, app->partition.serial, err);
+	return luna_client_revoke(app->store, app->client.name, app->partition.serial, err);
 }
 
 const struct command lunash_client_revoke = {
@@ -160,5 +138,5 @@ const struct command lunash_client_revoke = {
     .description = "Revokes a client's access to a partition.",
     OPTIONS_OF(CLIENT_OPTION, PARTITION_OPTION),
     EXAMPLE("Revoke a partition", "client revokePartition -client localhost -partition partition1"),
-    ACTION(revoke_partition, LUNASH_PARTITION | LUNASH_PRINTS_SUCCESS),
+    ACTION(revoke_partition, LUNASH_CLIENT | LUNASH_PARTITION | LUNASH_PRINTS_SUCCESS),
 };

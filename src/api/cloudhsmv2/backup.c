@@ -28,15 +28,6 @@ static const struct reply_node backup_element = {"", REPLY_OBJECT, 0, backup_fie
 static const struct reply_node backups_members[] = {
     {"Backups", REPLY_ARRAY, 0, &backup_element, 1}, NEXT_TOKEN_NODE};
 
-static void describe_request_done(struct describe_backups_request *request)
-{
-	input_texts_free(request->backup_ids);
-	input_texts_free(request->source_backup_ids);
-	input_texts_free(request->cluster_ids);
-	input_texts_free(request->states);
-	input_texts_free(request->never_expires);
-}
-
 static const struct api_help describe_backups_help = {
     .summary = "Show backups",
     .description =
@@ -90,7 +81,8 @@ static int describe_backups(
 		backup_views_free(backups, count);
 		free(next_token);
 	}
-	describe_request_done(&request);
+	for (size_t i = 0; i < ARRAY_LENGTH(filters); i++)
+		input_texts_free(*filters[i].values);
 	return rc;
 }
 

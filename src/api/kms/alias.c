@@ -14,23 +14,6 @@ static const struct api_member alias_members[] = {
 };
 static const struct api_member delete_members[] = {{"AliasName", &alias_name, true}};
 
-static int begin(
-    struct estate *estate, const struct json *input, struct kms_key *key, struct error *err)
-{
-	const char *target = input_text(input, "TargetKeyId");
-	int rc = kms_alias_check_name(input_text(input, "AliasName"), err);
-
-	*key = (struct kms_key){.number = 0};
-	if (rc == 0 && strstr(target, KMS_ALIAS_PREFIX))
-		rc = error_raisef(
-		    err, ERR_API_INVALID_REQUEST, "Aliases must refer to keys. Not aliases");
-	if (rc == 0)
-		rc = store_begin(estate_store(estate), STORE_FLUSH, err);
-	if (rc == 0)
-		rc = kms_find_key(estate, target, KMS_BY_ID, key, err);
-	return rc == 0 ? kms_check_state(key, KMS_MODIFY, err) : rc;
-}
-
 /*
  * Rejects alias names that start with the reserved prefix alias/aws/. To match AWS's order of
  * errors, call this after validating the alias's target key.
@@ -52,32 +35,42 @@ static int check_changeable(const char *name, struct error *err)
 	return error_classify(err, check_not_reserved(name, err), CAUSE_NONE, 0);
 }
 
+static int set_alias(
+    struct estate *estate, const struct json *input, bool is_new, struct error *err)
+{
+	const char *name = input_text(input, "AliasName");
+	const char *target = input_text(input, "TargetKeyId");
+	struct store *store = estate_store(estate);
+	struct kms_key key = {.number = 0};
+	int rc = kms_alias_check_name(name, err);
+
+	if (rc == 0 && strstr(target, KMS_ALIAS_PREFIX))
+		rc = error_raisef(
+		    err, ERR_API_INVALID_REQUEST, "Aliases must refer to keys. Not aliases");
+	if (rc == 0)
+		rc = store_begin(store, STORE_FLUSH, err);
+	if (rc == 0)
+		rc = kms_find_key(estate, target, KMS_BY_ID, &key, err);
+	if (rc == 0)
+		rc = kms_check_state(&key, KMS_MODIFY, err);
+	if (rc == 0)
+		rc = is_new ? check_not_reserved(name, err) : check_changeable(name, err);
+	if (rc == 0)
+		rc = is_new ? kms_alias_create(store, name, &key, err)
+			    : kms_alias_update(store, name, &key, err);
+	return kms_end(estate, rc, &key, err);
+}
+
 static int create_alias(struct estate *estate, const struct json *input,
     struct json_writer *answer UNUSED, struct error *err)
 {
-	struct kms_key key;
-	int rc = begin(estate, input, &key, err);
-
-	if (rc == 0)
-		rc = check_not_reserved(input_text(input, "AliasName"), err);
-	if (rc == 0)
-		rc = kms_alias_create(
-		    estate_store(estate), input_text(input, "AliasName"), &key, err);
-	return kms_end(estate, rc, &key, err);
+	return set_alias(estate, input, true, err);
 }
 
 static int update_alias(struct estate *estate, const struct json *input,
     struct json_writer *answer UNUSED, struct error *err)
 {
-	struct kms_key key;
-	int rc = begin(estate, input, &key, err);
-
-	if (rc == 0)
-		rc = check_changeable(input_text(input, "AliasName"), err);
-	if (rc == 0)
-		rc = kms_alias_update(
-		    estate_store(estate), input_text(input, "AliasName"), &key, err);
-	return kms_end(estate, rc, &key, err);
+	return set_alias(estate, input, false, err);
 }
 
 static int delete_alias(struct estate *estate, const struct json *input,

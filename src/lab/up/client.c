@@ -7,7 +7,6 @@
 #include "localhsm/config.h"
 
 #include <assert.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -129,13 +128,13 @@ bool lab_cluster_accepts_clients(const struct cluster_view *cluster)
 int lab_enter_cluster(
     const struct lab *lab, const char *cluster_id, char **ca_file, struct error *err)
 {
-	struct cluster_job job = {.lab = lab, .is_first = config_is_template(lab->config)};
+	struct cluster_job job = {
+	    .lab = lab, .cluster_id = cluster_id, .is_first = config_is_template(lab->config)};
 	int rc;
 
 	*ca_file = NULL;
 	if (is_configured(lab->config, cluster_id))
 		return 0;
-	(void)snprintf(job.cluster_id, sizeof(job.cluster_id), "%s", cluster_id);
 	rc = job_write_ca_file(&job, err);
 	if (rc == 0)
 		rc = job_configure(&job, lab->config, job.is_first, err);
@@ -211,12 +210,12 @@ int lab_join_cluster(const struct lab *lab, const struct cluster_view *cluster, 
     char **ca_file, struct error *err)
 {
 	const size_t index = config_find_cluster(lab->config, cluster->cluster_id);
-	struct cluster_job job = {
-	    .lab = lab, .is_first = index == 0 || config_is_template(lab->config)};
+	struct cluster_job job = {.lab = lab,
+	    .cluster_id = cluster->cluster_id,
+	    .is_first = index == 0 || config_is_template(lab->config)};
 	int rc;
 
 	*ca_file = NULL;
-	(void)snprintf(job.cluster_id, sizeof(job.cluster_id), "%s", cluster->cluster_id);
 	rc = ensure_ca_file(&job, index, ca_file, err);
 	if (rc == 0 && !is_configured(lab->config, job.cluster_id)) {
 		*is_changed = true;
@@ -233,11 +232,9 @@ int lab_join_cluster(const struct lab *lab, const struct cluster_view *cluster, 
 int lab_write_ca_file(
     const struct lab *lab, const char *cluster_id, char **ca_file, struct error *err)
 {
-	struct cluster_job job = {.lab = lab};
-	int rc;
+	struct cluster_job job = {.lab = lab, .cluster_id = cluster_id};
+	int rc = job_write_ca_file(&job, err);
 
-	(void)snprintf(job.cluster_id, sizeof(job.cluster_id), "%s", cluster_id);
-	rc = job_write_ca_file(&job, err);
 	if (rc == 0)
 		*ca_file = job.ca_file;
 	return rc;

@@ -4,7 +4,6 @@
 #include "base/error.h"
 #include "localhsm/cluster-name.h"
 
-#include <stdio.h>
 #include <string.h>
 
 static int find_region(
@@ -23,10 +22,9 @@ int lab_describe_cluster(struct estate *estate, const char *cluster_id, struct e
     struct cluster_view *cluster, struct error *err)
 {
 	struct lab lab = {.estate = NULL};
-	struct cluster_job job = {.lab = &lab};
+	struct cluster_job job = {.lab = &lab, .cluster_id = cluster_id};
 	int rc = find_region(estate, cluster_id, &lab.estate, err);
 
-	(void)snprintf(job.cluster_id, sizeof(job.cluster_id), "%s", cluster_id);
 	if (rc == 0)
 		rc = job_describe(&job, cluster, err);
 	if (rc == 0)

@@ -100,7 +100,8 @@ static int create_cluster(struct cluster_job *job, struct error *err)
 	rc = estate_create_cluster(job->lab->estate, &request, &cluster, err);
 	if (rc != 0)
 		return rc;
-	memcpy(job->cluster_id, cluster.cluster_id, sizeof(job->cluster_id));
+	memcpy(job->fresh_cluster_id, cluster.cluster_id, sizeof(job->fresh_cluster_id));
+	job->cluster_id = job->fresh_cluster_id;
 	cluster_view_done(&cluster);
 	return 0;
 }
@@ -310,7 +311,7 @@ static int build_atomically(
 		 * keys if the outcome of the commit is unknown (ERR_ESTATE_DOUBT), because the
 		 * cluster might exist after all.
 		 */
-		if (job->request->admins > 0 && job->cluster_id[0] && rc != ERR_ESTATE_DOUBT)
+		if (job->request->admins > 0 && job->cluster_id && rc != ERR_ESTATE_DOUBT)
 			kept_keys_remove(job->lab->home, job->cluster_id, NULL);
 	} else if (file_draft_place(job->config, err) != 0) {
 		rc = report_unconfigured(job, err);
@@ -341,11 +342,10 @@ int lab_make_cluster(const struct lab *lab, const struct lab_cluster_request *re
 int lab_add_hsms(const struct lab *lab, const char *cluster_id, uint64_t present, uint64_t wanted,
     struct error *err)
 {
-	struct cluster_job job = {.lab = lab};
+	struct cluster_job job = {.lab = lab, .cluster_id = cluster_id};
 	int rc;
 
 	estate_skip_lag(lab->estate);
-	(void)snprintf(job.cluster_id, sizeof(job.cluster_id), "%s", cluster_id);
 	rc = estate_bundle_begin(lab->estate, err);
 	if (rc == 0)
 		rc = estate_bundle_end(lab->estate, create_hsms(&job, present, wanted, err), err);

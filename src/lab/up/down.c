@@ -8,7 +8,6 @@
 #include "localhsm/snapshot.h"
 #include "localhsm/cluster-name.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -39,16 +38,6 @@ static int select_cluster_region(
 	return estate_in_region(lab->estate, region, &lab->estate, err);
 }
 
-static int check_state(const struct cluster_view *cluster, struct error *err)
-{
-	if (!cluster_state_is_migrating(cluster->state))
-		return 0;
-	return error_raisef(err, ERR_LAB,
-	    "The cluster %s is changing its HSM type (%s), and can't be deleted until the change "
-	    "is complete. Wait, or run 'localhsm clock advance --by 1d'",
-	    cluster->cluster_id, cluster_state_name(cluster->state));
-}
-
 /*
  * Checks that the cluster can be deleted, and records its HSMs and KMS key store in 'report'.
  * Deletion isn't allowed while the HSM type is being changed or a key store is connected.
@@ -64,7 +53,11 @@ static int check_deletable(
 	for (size_t i = 0; i < cluster.n_hsms; i++)
 		bytes_append(
 		    &report->hsms, cluster.hsms[i].hsm_id, strlen(cluster.hsms[i].hsm_id) + 1);
-	rc = check_state(&cluster, err);
+	if (cluster_state_is_migrating(cluster.state))
+		rc = error_raisef(err, ERR_LAB,
+		    "The cluster %s is changing its HSM type (%s), and can't be deleted until the "
+		    "change is complete. Wait, or run 'localhsm clock advance --by 1d'",
+		    cluster.cluster_id, cluster_state_name(cluster.state));
 	cluster_view_done(&cluster);
 	if (rc == 0)
 		rc = estate_find_key_store(
@@ -81,11 +74,10 @@ int lab_down_check(
     const struct lab *lab, const char *cluster_id, bool *is_deleted, struct error *err)
 {
 	struct lab regional = *lab;
-	struct cluster_job job = {.lab = &regional};
+	struct cluster_job job = {.lab = &regional, .cluster_id = cluster_id};
 	struct down_report report = {.hsms = BYTES_INIT};
 	int rc = select_cluster_region(&regional, cluster_id, report.region, err);
 
-	(void)snprintf(job.cluster_id, sizeof(job.cluster_id), "%s", cluster_id);
 	if (rc == 0 && report.region[0] != '\0')
 		rc = check_deletable(&job, &report, err);
 	if (rc == 0)
@@ -97,12 +89,11 @@ int lab_down_check(
 static int list_backups(const struct cluster_job *job, struct bytes *ids, struct error *err)
 {
 	static const char *const states[] = {"READY", "CREATE_IN_PROGRESS"};
-	const char *cluster_id = job->cluster_id;
 	char *token = NULL;
 	int rc;
 
 	do {
-		const struct describe_backups_request request = {.cluster_ids = &cluster_id,
+		const struct describe_backups_request request = {.cluster_ids = &job->cluster_id,
 		    .n_cluster_ids = 1,
 		    .states = states,
 		    .n_states = ARRAY_LENGTH(states),
@@ -148,14 +139,13 @@ static int delete_and_draft(const struct cluster_job *job, struct host_change *c
 static int delete_atomically(
     struct host_change *change, struct down_report *report, struct error *err)
 {
-	struct cluster_job job = {.lab = change->lab};
+	struct cluster_job job = {.lab = change->lab, .cluster_id = change->cluster_id};
 	struct estate *estate = change->lab->estate;
 	int rc = estate_bundle_begin_brief(estate, err);
 
 	if (rc != 0)
 		return rc;
 	estate_skip_lag(estate);
-	(void)snprintf(job.cluster_id, sizeof(job.cluster_id), "%s", change->cluster_id);
 	return estate_bundle_end(estate, delete_and_draft(&job, change, report, err), err);
 }
 

@@ -23,11 +23,12 @@ struct cluster_job {
 	const struct lab *lab;
 	/* The parameters for a new cluster, or NULL if the cluster isn't being created. */
 	const struct lab_cluster_request *request;
-	/* The cluster's ID, or "" if the cluster hasn't been created yet. */
-	char cluster_id[RESOURCE_ID_MAX + 1];
+	/* The cluster's ID, or NULL if the cluster hasn't been created yet. */
+	const char *cluster_id;
 	/* The ID or ARN of the backup that the cluster is created from, or NULL. */
 	const char *backup_id;
-	char fresh_backup_id[RESOURCE_ID_MAX + 1]; /* The storage for a new backup's ID. */
+	/* The storage for the IDs of a new cluster and a new backup. */
+	char fresh_cluster_id[RESOURCE_ID_MAX + 1], fresh_backup_id[RESOURCE_ID_MAX + 1];
 	struct bytes config_text;
 	/* The temporary file with the new client configuration, or NULL. */
 	struct file_draft *config;

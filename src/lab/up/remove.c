@@ -3,8 +3,6 @@
 
 #include "base/error.h"
 
-#include <stdio.h>
-
 int job_delete_cluster(const struct cluster_job *job, struct error *err)
 {
 	struct estate *estate = job->lab->estate;
@@ -27,13 +25,12 @@ int job_delete_cluster(const struct cluster_job *job, struct error *err)
 
 int lab_remove_cluster(const struct lab *lab, const char *cluster_id, struct error *err)
 {
-	struct cluster_job job = {.lab = lab};
+	struct cluster_job job = {.lab = lab, .cluster_id = cluster_id};
 	int rc = estate_bundle_begin(lab->estate, err);
 
 	if (rc != 0)
 		return rc;
 	estate_skip_lag(lab->estate);
-	(void)snprintf(job.cluster_id, sizeof(job.cluster_id), "%s", cluster_id);
 	rc = estate_bundle_end(lab->estate, job_delete_cluster(&job, err), err);
 	return rc == 0 ? lab_forget_cluster(lab, cluster_id, err) : rc;
 }

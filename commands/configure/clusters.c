@@ -1,4 +1,4 @@
-/* configure-cli add-cluster: one more cluster in the configuration. */
+/* Implements add-cluster and remove-cluster. */
 #include "commands/configure/app.h"
 
 #include "base/error.h"
@@ -90,7 +90,7 @@ static int add(struct app *app, const struct args *args, bool *named, struct err
 	rc = name_first(app, cluster_id, named, err);
 	found = given ? NULL : host_find_ca_file(&app->host, cluster_id);
 	if (rc == 0)
-		rc = config_add_cluster(app->host.config, cluster_id, servers_list(&servers),
+		rc = config_add_cluster(app->host.config, cluster_id, servers.addresses,
 		    servers.count, found ? found : given, err);
 	free(found);
 	servers_done(&servers);
@@ -100,7 +100,7 @@ static int add(struct app *app, const struct args *args, bool *named, struct err
 	return rc;
 }
 
-static int run(struct command_context *context, const struct args *args, struct reply *reply UNUSED,
+static int run_add(struct command_context *context, const struct args *args, struct reply *reply UNUSED,
     struct error *err)
 {
 	struct app *app = context->app;
@@ -132,7 +132,7 @@ const struct command command_add_cluster = {
     .examples = examples,
     .n_examples = ARRAY_LENGTH(examples),
     .style = ANSWER_SILENT,
-    .run = run,
+    .run = run_add,
 };
 
 const struct command command_add_cluster_pkcs11 = {
@@ -147,5 +147,33 @@ const struct command command_add_cluster_pkcs11 = {
     .examples = examples,
     .n_examples = ARRAY_LENGTH(examples),
     .style = ANSWER_SILENT,
-    .run = run,
+    .run = run_add,
+};
+
+static int run_remove(struct command_context *context, const struct args *args,
+    struct reply *reply UNUSED, struct error *err)
+{
+	struct app *app = context->app;
+	int rc = config_remove_cluster(app->host.config, args_text(args, OPT_CLUSTER_ID), err);
+
+	return rc == 0 ? app_save(app, err) : rc;
+}
+
+const struct command command_remove_cluster = {
+    .path = "remove-cluster",
+    .summary = "Remove a cluster from the configuration",
+    .description = "Removes a cluster from the configuration file. The cluster itself isn't "
+		   "affected. You can also remove a cluster that has already been deleted.\n\n"
+		   "If you remove the last cluster, the client has no HSM addresses, as after a "
+		   "new installation. The log settings are kept.",
+    OPTIONS_OF([OPT_CLUSTER_ID] = {.name = "cluster-id",
+	.complete = complete_configured,
+	.type = OPTION_STRING,
+	.flags = OPTION_REQUIRED,
+	.help = "ID of the cluster to remove"}),
+    EXAMPLES({
+	{"Remove a cluster that has been replaced", "remove-cluster --cluster-id <CLUSTER_ID>"},
+    }),
+    .style = ANSWER_SILENT,
+    .run = run_remove,
 };
