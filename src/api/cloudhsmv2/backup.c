@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "base/guess.h"
+#include "json/json-typed.h"
 
 #include <stdlib.h>
 
@@ -107,7 +108,7 @@ static const struct reply_node copy_members[] = {
 static void write_copy(struct json_writer *answer, const struct backup_view *copy)
 {
 	json_write_object(answer, "DestinationBackup");
-	output_time(answer, "CreateTimestamp", copy->created);
+	json_write_timestamp(answer, "CreateTimestamp", copy->created);
 	json_write_optional(answer, "SourceRegion", copy->source_region);
 	json_write_optional(answer, "SourceBackup", copy->source_backup);
 	json_write_optional(answer, "SourceCluster", copy->source_cluster);

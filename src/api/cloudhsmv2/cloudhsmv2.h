@@ -87,17 +87,14 @@ extern const struct reply_node tag_element[1]; /* Describes one element of a tag
  * element.
  */
 
-/* Writes a timestamp in seconds, with millisecond precision. Writes nothing if the time is 0. */
-void output_time(struct json_writer *answer, const char *name, int64_t microseconds);
-void output_tags(struct json_writer *answer, const struct tag *tags, size_t count);
-void output_hsm(struct json_writer *answer, const char *name, const struct hsm_view *hsm);
-void output_cluster(
-    struct json_writer *answer, const char *name, const struct cluster_view *cluster);
+void output_tags(struct json_writer *out, const struct tag *tags, size_t count);
+void output_hsm(struct json_writer *out, const char *name, const struct hsm_view *hsm);
+void output_cluster(struct json_writer *out, const char *name, const struct cluster_view *cluster);
 /*
  * Writes a backup. Its tags are included only if 'has_tags' is set, because only DescribeBackups
  * returns them.
  */
 void output_backup(
-    struct json_writer *answer, const char *name, bool has_tags, const struct backup_view *backup);
+    struct json_writer *out, const char *name, bool has_tags, const struct backup_view *backup);
 
 #endif
