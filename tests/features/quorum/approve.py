@@ -178,7 +178,7 @@ class ApproveTest(SigningTest):
         saved = self.estate.lab_command("snapshot", "save", path)
         clusters, self.estate = self.estate.clusters, lab.Estate(self.lab, self.id().split(".")[-1])
         self.estate.clusters = clusters
-        return saved, self.estate.lab_command("snapshot", "load", path)
+        return saved, self.estate.lab_command("snapshot", "load", path, "--replace")
 
     def test_a_snapshot_has_the_generated_keys_and_overwrites_no_file(self):
         self.estate = self.lab.estate(OFFICERS)
