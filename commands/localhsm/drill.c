@@ -189,7 +189,7 @@ static int read_seconds(
 	return text ? lab_timeout_read(options[option].name, text, seconds, err) : 0;
 }
 
-/* Reads the options that a service's supervisor needs too. */
+/* Reads the tested command, and the options that both the drill and its supervisors use. */
 static int read_command(const struct args *args, struct drill_request *request, struct error *err)
 {
 	int rc;
@@ -475,7 +475,10 @@ static int leave_network(struct command_context *context, bool *has_network, str
 	return rc;
 }
 
-/* Supervises the service in one trial of an enclosing drill, which prints the report. */
+/*
+ * A drill of a service starts 'localhsm drill' again for each scenario. That second process is the
+ * supervisor (lab/drill/service.h). It runs the scenario, and leaves the report to the first one.
+ */
 static int supervise(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
 {
