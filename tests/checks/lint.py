@@ -36,7 +36,7 @@ OLDER = {line for line in tree.read("tests/checks/unlinted.txt").splitlines() if
 
 
 def shell_scripts():
-    for folder in ("scripts", ".ci", "commands", "libraries", "packaging", "tests"):
+    for folder in (*tree.C_FOLDERS, ".ci", "debian", "packaging", "scripts"):
         for path, _, names in os.walk(os.path.join(tree.ROOT, folder)):
             if path.startswith(FUZZ_SEEDS):
                 continue
