@@ -52,12 +52,13 @@ static const struct reply_node load_answer = OBJECT_OF({
 });
 
 /* The snapshot has been saved or loaded by now, so a failure is only a warning. */
-static void warn_of_missing_keys(struct command_context *context, struct estate *estate)
+static void warn_of_missing_keys(
+    struct command_context *context, struct estate *estate, bool is_loading)
 {
 	struct bytes users = BYTES_INIT;
 	struct error error = ERROR_INIT;
 
-	if (snapshot_list_missing_keys(estate, &users, &error) != 0) {
+	if (snapshot_list_missing_keys(estate, is_loading, &users, &error) != 0) {
 		error_prefix(&error, "Cannot tell whether the snapshot lacks any signing keys");
 		context_warn_after(context, error.text);
 	} else if (users.len > 0) {
@@ -85,7 +86,7 @@ static int run_save(struct command_context *context, const struct args *args, st
 	reply_string(reply, "message",
 	    "This file contains the estate's encryption key, so anyone who can read the file can "
 	    "read every key and secret in the simulated HSMs");
-	warn_of_missing_keys(context, app->host.estate);
+	warn_of_missing_keys(context, app->host.estate, false);
 	reply_end(reply);
 	return 0;
 }
@@ -152,7 +153,7 @@ static int run_load(struct command_context *context, const struct args *args, st
 	if (configure_client_host(context))
 		reply_string(reply, "config", config_path(app->host.config));
 	if (app->host.estate)
-		warn_of_missing_keys(context, app->host.estate);
+		warn_of_missing_keys(context, app->host.estate, true);
 	reply_end(reply);
 	return 0;
 }

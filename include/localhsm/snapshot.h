@@ -32,9 +32,12 @@ struct ports;
 MUST_CHECK int snapshot_save(struct estate *estate, const char *path, bool replace,
     const struct file_owner *owner, struct error *err);
 
-/* Appends a line for each user of an HSM whose signing key a snapshot of the estate would lack. */
+/*
+ * Appends a line for each user of an HSM whose signing key a snapshot of the estate would lack.
+ * With 'is_loading', a key that a symbolic link provides isn't missing.
+ */
 MUST_CHECK int snapshot_list_missing_keys(
-    struct estate *estate, struct bytes *lines, struct error *err);
+    struct estate *estate, bool is_loading, struct bytes *lines, struct error *err);
 
 /* A summary of a snapshot that was loaded. */
 struct snapshot_contents {

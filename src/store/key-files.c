@@ -75,12 +75,20 @@ void kept_key_find(
 	globfree(&files);
 }
 
+/* A dangling link counts, because writing to it would put a key outside the estate. */
+static bool is_taken(const char *path)
+{
+	struct stat status;
+
+	return lstat(path, &status) == 0;
+}
+
 /* Writes "<path>.<number>" to 'copy_path', and returns true if that file exists. */
 static bool has_numbered_copy(const char *path, unsigned number, char copy_path[PATH_MAX])
 {
 	const int length = snprintf(copy_path, PATH_MAX, "%s.%u", path, number);
 
-	return length < PATH_MAX && access(copy_path, F_OK) == 0;
+	return length < PATH_MAX && is_taken(copy_path);
 }
 
 static unsigned count_numbered_copies(const char *path)
@@ -157,7 +165,7 @@ int kept_key_add(const char *home, const char *cluster_id, const char *username,
 	struct file_draft *draft = NULL;
 	int rc = prepare_file(home, cluster_id, username, key, owner, &path, &pem, err);
 
-	if (rc == 0 && file_exists(bytes_text(&path)))
+	if (rc == 0 && is_taken(bytes_text(&path)))
 		bytes_append_format(&path, ".%u", count_numbered_copies(bytes_text(&path)) + 1);
 	if (rc == 0)
 		rc = file_draft_begin(bytes_text(&path), 0600, owner, &draft, err);

@@ -27,6 +27,7 @@ struct registration {
 
 struct registrations {
 	const char *home;
+	bool is_loading; /* Saving omits a linked key, but loading must notice that it exists. */
 	struct registration *at;
 	size_t count;
 };
@@ -55,7 +56,7 @@ static int add_user(struct registrations *list, const char *cluster_id, const st
 	at += list->count++;
 	*at = (struct registration){.user = *user, .is_current = is_current};
 	(void)snprintf(at->cluster_id, sizeof(at->cluster_id), "%s", cluster_id);
-	kept_key_find(list->home, user, false, &at->key);
+	kept_key_find(list->home, user, list->is_loading, &at->key);
 	return 0;
 }
 
@@ -158,7 +159,7 @@ static int unpack_key(struct bytes_reader *reader, struct registrations *list,
 int signing_keys_unpack(struct store *store, const struct secret *packed, const char *home,
     const struct file_owner *owner, struct error *err)
 {
-	struct registrations list = {.home = home};
+	struct registrations list = {.home = home, .is_loading = true};
 	struct bytes_reader reader;
 	int rc = packed->len > 0 ? read_registrations(store, &list, err) : 0;
 
@@ -169,9 +170,10 @@ int signing_keys_unpack(struct store *store, const struct secret *packed, const 
 	return rc;
 }
 
-int snapshot_list_missing_keys(struct estate *estate, struct bytes *lines, struct error *err)
+int snapshot_list_missing_keys(
+    struct estate *estate, bool is_loading, struct bytes *lines, struct error *err)
 {
-	struct registrations list = {.home = store_home(estate->store)};
+	struct registrations list = {.home = store_home(estate->store), .is_loading = is_loading};
 	const int rc = read_registrations(estate->store, &list, err);
 
 	for (size_t i = 0; rc == 0 && i < list.count; i++) {

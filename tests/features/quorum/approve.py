@@ -195,6 +195,18 @@ class ApproveTest(SigningTest):
         self.assertEqual(self.approve(), (["admin", "admin2"], 0))
         self.session.must(CREATE)
 
+    def test_loading_a_snapshot_respects_symbolic_links(self):
+        self.estate = self.lab.estate(OFFICERS)
+        snapshot = self.hand_over()[0].data["path"]
+        directory, outside = pathlib.Path(self.kept("admin")).parent, self.estate.path("outside.pem")
+        os.unlink(self.kept("admin"))
+        os.symlink(outside, self.kept("admin"))
+        directory.symlink_to(shutil.move(directory, self.estate.path("moved")))
+        for _ in range(2):
+            self.assertEqual(self.estate.lab_command("snapshot", "load", snapshot, "--replace").stderr, "")
+        self.assertFalse(os.path.exists(outside))
+        self.assertEqual(sorted(os.listdir(directory)), ["admin.pem", "admin.pem.1", "admin2.pem", "admin3.pem"])
+
     def test_a_snapshot_names_the_users_who_supplied_their_keys(self):
         self.estate = self.lab.estate(OFFICERS)
         self.estate.lab_command("approve", "--register", f"admin2:{PASSWORD}", "--key", "alice.key",
