@@ -68,29 +68,24 @@ static bool is_void(const struct drill_request *request, const struct drill_tria
 	       !trial->was_injected && !request->only;
 }
 
-/* The second round of trials is chosen after the first has ended, so it is counted separately. */
+/* A round of trials is chosen after the previous round has ended, so it is counted separately. */
 static void show_progress(
     const struct drill_request *request, const struct drill_trial *trials, size_t count)
 {
-	const bool is_extra =
-	    count > 0 && !request->only && drill_is_repetition(&trials[count - 1]);
-	size_t n_ended = 0, total = 0;
+	const bool is_extra = count > 0 && drill_is_repetition(&trials[0]);
+	size_t n_ended = 0;
 
 	if (count > 0 && !trials[0].change && trials[0].guess < 0 && !request->service.request) {
 		ports_progress(request->ports, "Running the command without faults", 0, 0);
 		return;
 	}
-	if (count == 1 && request->service.request) {
+	if (count == 1 && !is_extra && request->service.request) {
 		ports_progress(request->ports, "Starting the service and sending requests", 0, 0);
 		return;
 	}
-	for (size_t i = 0; i < count; i++) {
-		if (is_extra && !drill_is_repetition(&trials[i]))
-			continue;
+	for (size_t i = 0; i < count; i++)
 		n_ended += trials[i].n_runs > 0;
-		total++;
-	}
-	ports_progress(request->ports, is_extra ? "Extra trials" : "Trials", n_ended, total);
+	ports_progress(request->ports, is_extra ? "Extra trials" : "Trials", n_ended, count);
 }
 
 int drill_run_workers(struct setup *setup, struct drill_trial *trials, size_t count, size_t first,
@@ -194,9 +189,11 @@ static void reset_differing_trials(struct drill *drill, size_t from)
 /*
  * Runs the trials, starting at index 'from'. A trial can appear to fail just because a resource
  * name contains a timestamp. To rule that out, we may add another baseline run. If that run changes
- * the expected results, the trials that appeared to fail are repeated.
+ * the expected results, the trials that appeared to fail are repeated. The option --fail-fast ends
+ * the round early only if 'may_stop' is true.
  */
-static int run_round(struct setup *setup, struct drill *drill, size_t from, struct error *err)
+static int run_round(
+    struct setup *setup, struct drill *drill, size_t from, bool may_stop, struct error *err)
 {
 	const struct drill_request *request = setup->request;
 	bool needs_run = from < drill->n_trials;
@@ -204,14 +201,15 @@ static int run_round(struct setup *setup, struct drill *drill, size_t from, stru
 
 	while (rc == 0 && needs_run) {
 		needs_run = false;
-		rc = drill_run_workers(setup, drill->trials, drill->n_trials, BASELINE_RUNS_MAX,
-		    request->fails_fast ? request->fail_on : DRILL_VERDICTS, err);
+		rc = drill_run_workers(setup, drill->trials + from, drill->n_trials - from,
+		    BASELINE_RUNS_MAX + from,
+		    request->fails_fast && may_stop ? request->fail_on : DRILL_VERDICTS, err);
 		if (rc == 0 && has_differences(drill, from))
 			rc = baseline_run_again(setup, drill, &needs_run, err);
 		if (needs_run)
 			reset_differing_trials(drill, from);
 	}
-	drill->has_stopped = request->fails_fast && !request->only && has_failed(request, drill);
+	drill->has_stopped |= request->fails_fast && !request->only && has_failed(request, drill);
 	return rc;
 }
 
@@ -231,17 +229,16 @@ static int repeat_trials(struct setup *setup, struct drill *drill, struct error 
 		return rc;
 	drill_choose_repetitions(setup, drill,
 	    twice.n_runs > 0 && twice.differences.count == 0 && !drill_has_timeout(&twice));
-	return run_round(setup, drill, from, err);
+	return run_round(setup, drill, from, true, err);
 }
 
+/* --fail-fast doesn't skip these trials, because they show whether a failure rests on a guess. */
 static int try_other_login_behavior(struct setup *setup, struct drill *drill, struct error *err)
 {
 	const size_t from = drill->n_trials;
 
-	if (drill->has_stopped)
-		return 0;
 	logins_add_trials(drill);
-	return run_round(setup, drill, from, err);
+	return run_round(setup, drill, from, false, err);
 }
 
 /* Removes the trials that never ran or that tested nothing. */
@@ -268,7 +265,7 @@ static int drill_script(
 	if (rc == 0)
 		rc = drill_choose_trials(setup, drill, err);
 	if (rc == 0)
-		rc = run_round(setup, drill, 0, err);
+		rc = run_round(setup, drill, 0, true, err);
 	if (rc == 0 && !setup->request->only && !drill->has_stopped)
 		rc = repeat_trials(setup, drill, err);
 	return rc == 0 ? try_other_login_behavior(setup, drill, err) : rc;
@@ -288,7 +285,7 @@ static int drill_service(
 		rc = service_check_tested(setup, drill, explanation, err);
 	drill->has_stopped = setup->request->fails_fast && has_failed(setup->request, drill);
 	if (rc == 0 && !drill->has_stopped)
-		rc = run_round(setup, drill, 1, err);
+		rc = run_round(setup, drill, 0, true, err);
 	if (rc == 0)
 		rc = try_other_login_behavior(setup, drill, err);
 	return rc == 0 ? service_check_tested(setup, drill, explanation, err) : rc;

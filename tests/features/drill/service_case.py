@@ -7,11 +7,13 @@ import lab
 from drill_case import DrillCase
 from lab import ALICE
 
-# The arguments are the names of the service's bugs. Without any, it reconnects after an error.
+# The arguments are the names of the service's bugs, and the paths of libraries to load. A service without bugs
+# reconnects after an error.
 SERVICE = """
 import ctypes, os, socket, sys
 import cryptoki as ck
 bugs = sys.argv[1:]
+libraries = [ctypes.CDLL(path) for path in bugs if path.endswith(".so")]
 module = ck.Module(os.environ["PKCS11_MODULE"])
 session = key = None
 

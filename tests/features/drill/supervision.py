@@ -2,6 +2,7 @@
 """Tests how 'localhsm drill --request' supervises and judges services that misbehave."""
 
 import contextlib
+import glob
 import os
 import pathlib
 import signal
@@ -28,7 +29,23 @@ class SupervisionTest(ServiceCase):
         trials = self.scenarios("logs-in-once", "--only", "idle-outage", *SOON, status=0)
         self.assertEqual(["stuck", "same"], [trial["verdict"] for trial in trials.values()])
         self.assertRegex(self.report["summary"], f"^Drill passed with a warning.*{LOGIN_GUESS}")
-        self.scenarios("logs-in-once", "--only", "idle-outage", "--fail-on", "stuck", *SOON, status=1)
+
+    def test_fail_fast_still_tries_both_login_behaviors(self):
+        trials = self.scenarios("logs-in-once", "--only", "idle-outage", "--fail-on", "stuck", "--fail-fast", *SOON,
+                                status=1)
+        self.assertEqual(["stuck", "same"], [trial["verdict"] for trial in trials.values()])
+        self.assertEqual([True], [finding["depends-on-guess"] for finding in self.report["findings"]])
+
+    def test_advice_depends_on_the_libraries_that_the_service_loaded(self):
+        for pattern, advice, example in (("/usr/lib/*/engines-3/pkcs11.so", "uses libp11", ""),
+                                         ("/usr/lib/python3/*/PyKCS11/*.so", "C_CloseAllSessions", "PyKCS11"),
+                                         ("/usr/lib/jvm/*/lib/libj2pkcs11.so", "uses SunPKCS11", "load")):
+            with self.subTest(pattern):
+                library = next(glob.iglob(pattern), None) or self.skipTest("the library isn't installed")
+                self.scenarios(f"logs-in-once {library}", "--only", "idle-outage", *SOON, status=0)
+                finding, = self.report["findings"]
+                self.assertIn(advice, finding["advice"])
+                self.assertRegex(finding["example"], example or "^$")
 
     def test_service_that_stays_down_if_its_login_survives_fails(self):
         trials = self.scenarios("insists", "--only", "idle-outage+" + LOGIN_GUESS, *SOON, status=1)
