@@ -50,7 +50,7 @@ static const struct option_spec options[] = {
     [OPT_USERNAME] = {.name = "username",
 	.type = OPTION_STRING,
 	.flags = OPTION_NOT_EMPTY,
-	.help = "Print only the events that this user caused, or that affected this user"},
+	.help = "Print only the events that this user caused, or that changed this account"},
     [OPT_KEY] = {.name = "key",
 	.type = OPTION_STRING,
 	.flags = OPTION_NOT_EMPTY,
@@ -191,9 +191,9 @@ static void explain_no_match(struct command_context *context, const struct audit
 	    query->cluster_id, query->key ? "| grep 'key deleted'" : "--failed");
 	if (query->key)
 		context_warn_lines_after(context,
-		    "No event matches. A label is known only while the cluster or one of its "
-		    "backups has the key, so specify a deleted key by its reference. To list the "
-		    "deleted keys, run:",
+		    "No event matches. If the key was deleted, specify it by its reference, "
+		    "because a label is known only while the cluster or one of its backups has "
+		    "the key. To list the deleted keys, run:",
 		    bytes_text(&command));
 	else if (query->username)
 		context_hint_lines_after(context,
