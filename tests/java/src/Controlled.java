@@ -91,6 +91,7 @@ class Controlled extends Program {
         refused(KeyUsageException.class, "at least 2 HSMs", () -> store.getKey("by label", null));
         refused(KeyUsageException.class, "at least 2 HSMs", () -> store.getEntry("by label", null));
         refused(KeyUsageException.class, "at least 2 HSMs", () -> store.getKey(attributes));
+        refused(KeyUsageException.class, "at least 2 HSMs", () -> store.getKeys(attributes));
         // The sample covers only lookups.
         refused(InternalException.class, "at least 2 HSMs", store::aliases);
         refused(InternalException.class, "at least 2 HSMs", () -> aes("new", true));
