@@ -600,26 +600,26 @@ static void write_details(struct bytes *text)
 
 	    "The command has ignored an error if it exits with status 0, but completes fewer "
 	    "cryptographic operations of any type than in the baseline. The rule applies only "
-	    "if both baseline runs complete the same number. The result is 'silent' with the "
-	    "reason 'ignored-error'. To turn the finding off, specify --allow-failed-requests.",
+	    "if both baseline runs complete the same number, and not to a rerun, which may skip "
+	    "finished work. The result is 'silent' with the reason 'ignored-error'. To turn the "
+	    "finding off, specify --allow-failed-requests.",
 
 	    "With --request, each trial is a scenario. It starts a new instance of the service, "
-	    "waits "
-	    "until the request succeeds, and applies one condition. In 'load', there is none, and "
-	    "every request must succeed, unless you specify --allow-failed-requests. In "
-	    "'throttle', "
-	    "three requests are throttled. In 'outage', no HSM answers for eight requests. In "
-	    "'idle-outage', an outage begins and ends between two requests. In 'start-in-outage', "
-	    "the service starts while no HSM answers. In 'replace', each HSM in turn is deleted, "
-	    "and replaced by one with the same address. In 'password', the password of the "
-	    "service's user changes, and an outage and a restart follow. That scenario always "
-	    "passes, but a lockout is a warning.",
+	    "waits until the request succeeds, and applies one condition. In 'load', there is "
+	    "none, and every request must succeed, unless you specify --allow-failed-requests. In "
+	    "'throttle', three requests are throttled. In 'outage', no HSM answers for eight "
+	    "requests. In 'idle-outage', an outage begins and ends between two requests. In "
+	    "'start-in-outage', the service starts while no HSM answers. In 'replace', each HSM in "
+	    "turn is deleted, and replaced by one with the same address. In 'password', the "
+	    "password of the service's user changes, and an outage and a restart follow. That "
+	    "scenario always passes, but a lockout is a warning.",
 
 	    "After the condition, the service works again when ten consecutive requests succeed, "
-	    "and it has completed an HSM operation during them. The request's own HSM calls and "
-	    "calls to KMS don't count. If requests fail only during throttling or an outage, the "
-	    "result is 'same'. If other requests fail or the service exits, the result is "
-	    "'recovered'. If the service doesn't work again in time, the result is 'stuck', and "
+	    "and it has completed a cryptographic operation during them, even in the background. "
+	    "Random numbers count only if the service needs nothing else. The request's own HSM "
+	    "calls and calls to KMS don't count. If requests fail only during throttling or an "
+	    "outage, the result is 'same'. If other requests fail or the service exits, the result "
+	    "is 'recovered'. If the service doesn't work again in time, the result is 'stuck', and "
 	    "the drill then tries whether a restart helps. A scenario in which an outage meets a "
 	    "PKCS #11 login runs with both login behaviors. The report of 'load' shows how many "
 	    "operations, logins, searches, PKCS #11 sessions, and session keys the service needed "
@@ -638,13 +638,11 @@ static void write_details(struct bytes *text)
 	    "that these trials find.",
 
 	    "If a trial finds no damage, the drill repeats the trial under different conditions. "
-	    "These "
-	    "extra trials have a suffix on their names. An uppercase suffix names a guess, and the "
-	    "trial simulates what happens if that guess is wrong. The suffix '+at-once' means that "
-	    "the drill "
-	    "reruns the failed command immediately, without waiting for background operations to "
-	    "finish. The suffix '+rerun' means that the drill first lets the command succeed, and "
-	    "then runs it again with a fault in a read request.",
+	    "These extra trials have a suffix on their names. An uppercase suffix names a guess, "
+	    "and the trial simulates what happens if that guess is wrong. The suffix '+at-once' "
+	    "means that the drill reruns the failed command immediately, without waiting for "
+	    "background operations to finish. The suffix '+rerun' means that the drill first lets "
+	    "the command succeed, and then runs it again with a fault in a read request.",
 
 	    "Before the drill reruns a failed command, it advances the simulated clock by six "
 	    "hours so that background operations, such as key synchronization, can finish. The "

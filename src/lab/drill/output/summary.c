@@ -188,8 +188,8 @@ static void append_warnings(const struct drill_view *view, struct bytes *out)
 		    guess_name(GUESS_PKCS11_LOGIN_AFTER_OUTAGE));
 	if (scenario_hides_failures(view->drill))
 		bytes_append_text(out,
-		    " The request succeeded even while no HSM answered, so it might not detect "
-		    "failures. For curl, add -f.");
+		    " The request succeeded even while no HSM answered, so it might not use a key, "
+		    "or might not detect failures, as with curl without -f.");
 	if (scenario_find_lockout(view->drill))
 		bytes_append_text(out, " A password change leads to a lockout.");
 	if (untested)

@@ -156,8 +156,8 @@ static void raise_obstacle(
 	if (facts->obstacle == OBSTACLE_EXIT)
 		error_raisef(err, ERR_RUN,
 		    "The service exited with status %d before the request had succeeded, so "
-		    "nothing "
-		    "was tested. Make sure that the service starts under 'localhsm run --strict'.",
+		    "nothing was tested. Make sure that the service starts under 'localhsm run "
+		    "--strict'.",
 		    facts->exit_status);
 	else if (facts->obstacle == OBSTACLE_BAD_REQUEST)
 		error_raise(err, ERR_RUN,
@@ -166,16 +166,16 @@ static void raise_obstacle(
 	else if (facts->obstacle == OBSTACLE_NO_SUCCESS)
 		error_raisef(err, ERR_RUN,
 		    "The request never succeeded within %u seconds, so nothing was tested. Check "
-		    "the "
-		    "request's address and port. If the service needs more time to start, increase "
-		    "--recover-within.",
+		    "the request's address and port. If the service needs more time to start, "
+		    "increase --recover-within.",
 		    start_limit(setup->request, is_first));
 	else
 		error_raisef(err, ERR_RUN,
-		    "The request never reached an HSM, so nothing was tested. After the first "
-		    "success, the service completed no HSM operation during %zu %s. The request's "
-		    "own HSM calls don't count. Choose a request that makes the service use a key, "
-		    "and that fails when the service returns an error, as 'curl -f' does.",
+		    "The request never reached an HSM with a cryptographic operation, so nothing "
+		    "was tested. The service completed no such operation during %zu %s after the "
+		    "first success. Logins, searches, and the request's own HSM calls don't count. "
+		    "Choose a request that makes the service use a key, and that fails when the "
+		    "service returns an error, as 'curl -f' does.",
 		    COUNTED((size_t)facts->n_measured, "request"));
 }
 
