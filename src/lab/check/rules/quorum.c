@@ -53,6 +53,11 @@ static void describe_approvers(struct checker *checker, const struct approvers *
 		say(checker, " Some HSMs don't accept approvals from user %s.", absent->name);
 }
 
+#define HOW_TO_REGISTER                                                                            \
+	" The user must create an RSA key pair, sign a token from 'quorum token-sign generate "    \
+	"--service registration', and run 'user change-quorum token-sign register'. In an "        \
+	"estate, 'localhsm approve --register <NAME>' does all three steps."
+
 /*
  * Adds advice on how to make an existing user eligible to approve quorum requests. Returns false if
  * there is no suitable user.
@@ -67,12 +72,10 @@ static bool advise_existing(struct checker *checker, const struct approvers *app
 	if (locked && checker->rule == RULE_LOCKED_APPROVER)
 		repair_user(checker, locked);
 	else if (approvers->unregistered > 1 && approvers_could_suffice(approvers))
-		advise(checker, "Ask each user who has no signing key to register one with 'user "
-				"change-quorum token-sign register'.");
-	else if (approvers->first_unregistered && approvers_could_suffice(approvers))
 		advise(checker,
-		    "Ask user %s to register a signing key with 'user change-quorum token-sign "
-		    "register'.",
+		    "Ask each user who has no signing key to register one." HOW_TO_REGISTER);
+	else if (approvers->first_unregistered && approvers_could_suffice(approvers))
+		advise(checker, "Ask user %s to register a signing key." HOW_TO_REGISTER,
 		    approvers->first_unregistered->name);
 	else if (locked && can_repair)
 		advise(checker,
