@@ -203,6 +203,14 @@ class AddressTest(RefusalTest):
                     self.refuses(cause, host.cli("user", "list"))
                     self.assertIn("too many connections", said(host.run("localhsm", "doctor")))
 
+    def test_unanswered_first_request_is_a_connection_failure(self):
+        """A pooler that keeps its client waiting is indistinguishable from a network failure."""
+        with self.pooler("session", "default_pool_size = 1\n") as url:
+            host = self.team.join(url)
+            with LiveSession(host) as session:
+                session.must(LOGIN_ALICE)
+                self.refuses(CONNECT.format("didn't respond.*network.*default_pool_size"), host.cli("user", "list"))
+
     def test_session_pooling_works(self):
         with self.pooler("session") as url:
             host = self.team.join(url)

@@ -202,16 +202,20 @@ static int response_timeout_ms(const struct pg_db *db)
 
 /*
  * Checks whether a session's first request failed because a pooler had no free connection.
- * PgBouncer uses SQLSTATE 08P01 for all of its own errors.
+ * PgBouncer uses SQLSTATE 08P01 for all of its own errors. A timeout doesn't show the cause.
  */
 static void check_pool(struct pg_db *db, const PGresult *response, const struct deadline *deadline)
 {
 	const char *state = pq.resultErrorField(response, PG_DIAG_SQLSTATE);
 	const char *message = pq.resultErrorField(response, PG_DIAG_MESSAGE_PRIMARY);
 
-	if (!response && deadline_has_passed(deadline))
-		pg_fail_no_session(db, "no response");
-	else if (state && message && (strcmp(state, "08P01") == 0 || strcmp(state, "53300") == 0))
+	if (!response && deadline_has_passed(deadline)) {
+		pg_disconnect(db);
+		error_raise(&db->failure, ERR_DATABASE_CONNECT, db->server.text,
+		    "the server accepted the connection, but didn't respond. The network might "
+		    "have failed, or a connection pool might be full (default_pool_size in "
+		    "PgBouncer)");
+	} else if (state && message && (strcmp(state, "08P01") == 0 || strcmp(state, "53300") == 0))
 		pg_fail_no_session(db, message);
 }
 
