@@ -44,8 +44,9 @@ int64_t estate_lag_short(enum lag lag)
 	/* Short lag leaves out CloudHSM Classic, and rotation, which has its own delay in strict mode. */
 	if (lag == LAG_CLASSIC_SETUP || lag == LAG_CLASSIC_DELETE || lag == LAG_KMS_ROTATION)
 		return 0;
+	/* AWS doesn't promise that a new HSM gets a user who is created just after CreateHsm. */
 	if (lag == LAG_HSM_SNAPSHOT)
-		return SHORT_LAG_MAX * realistic[LAG_HSM_SNAPSHOT] / realistic[LAG_HSM_CREATE];
+		return 0;
 	return realistic[lag] < SHORT_LAG_MAX ? realistic[lag] : SHORT_LAG_MAX;
 }
 

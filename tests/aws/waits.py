@@ -6,7 +6,7 @@ import unittest
 
 from endpoint_case import EndpointTest
 from kms_key_store import PASSWORD as KMS_PASSWORD, KeyStoreCase
-from lab import ALICE, PASSWORD
+from lab import ADMIN, ALICE, PASSWORD
 
 INVALID_REQUEST, STORE_STATE = "CloudHsmInvalidRequestException", "CustomKeyStoreInvalidStateException"
 
@@ -52,6 +52,15 @@ class ShortLagTest(ClusterCase):
         self.delete_hsm(hsm)
         self.assertEqual({"READY"}, self.backup_states())
 
+    def test_a_new_hsm_misses_a_user_who_is_created_without_waiting(self):
+        hsm, hasty = self.add_hsm()["HsmId"], ("--username", "hasty", "--role", "crypto-user")
+        self.estate.ask("user", "create", *hasty, "--password", PASSWORD, as_user=ADMIN)
+        self.assertEqual("ACTIVE", poll(lambda: self.hsm_state(hsm))[-1])
+        coverage = {user["username"]: user["cluster-coverage"] for user in self.estate.ask("user", "list")["users"]}
+        self.assertEqual(("full", "inconsistent"), (coverage["alice"], coverage["hasty"]))
+        self.delete_hsm(hsm)
+        self.estate.ask("user", "delete", *hasty, as_user=ADMIN)
+
     def test_rejected_calls_count_as_polls(self):
         hsm = self.add_hsm()["HsmId"]
         for _ in range(2):
@@ -91,11 +100,10 @@ class FailedCreationTest(ClusterCase):
     recipe = "hsm2m"
 
     def test_a_tampered_new_hsm_stays_degraded_until_it_is_deleted(self):
-        for has_contents in False, True:
-            with self.subTest(has_contents=has_contents):
+        for lag in "realistic", "short":  # Only with short lag does the new HSM have its contents at once.
+            with self.subTest(lag=lag):
+                self.estate.lab_command("set", "lag", lag)
                 hsm = self.add_hsm()["HsmId"]
-                if has_contents:
-                    self.described()
                 self.estate.lab_command("fault", "set", "--kind", "tamper", "--hsm-id", hsm)
                 self.pass_time("2h")
                 self.assertEqual(("DEGRADED", "DEGRADED"), (self.hsm_state(hsm), self.cluster_state()))
@@ -103,7 +111,7 @@ class FailedCreationTest(ClusterCase):
                 findings = self.estate.run("localhsm", "check").data["findings"]
                 repair, = {each["command"] for each in findings if each["rule"] in ("hsm-fault", "degraded")}
                 self.estate.shell(repair)
-                self.pass_time("1m")
+                self.pass_time("2m")
                 self.assertEqual((None, "ACTIVE"), (self.hsm_state(hsm), self.cluster_state()))
 
 
