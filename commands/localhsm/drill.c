@@ -663,8 +663,13 @@ static void write_details(struct bytes *text)
 	    "request's own HSM calls and calls to KMS don't count. The recovery time is the time "
 	    "until those requests begin, plus the duration of the slowest one, minus a request's "
 	    "normal duration. 'Back at once' means that no further request failed, and that this "
-	    "time was under a second. The sample can miss a dead worker that receives few "
-	    "requests, so reduce the number of workers or increase --requests.",
+	    "time was under a second.",
+
+	    "If a failure interrupts a sample of fewer than 60 requests, the drill requires 60, "
+	    "so that it doesn't pass by luck. The sample can still miss a dead worker that "
+	    "receives few requests, so reduce the number of workers or increase --requests. The "
+	    "drill sends one request at a time, so increase --recover-within if requests are slow "
+	    "and each of many workers fails once.",
 
 	    "If requests fail only during throttling or an "
 	    "outage, the result is 'same'. If other requests fail or the service exits, the result "

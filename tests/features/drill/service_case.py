@@ -61,6 +61,8 @@ for count in range(1, 10 ** 6):
         is_good = is_working and not ("flaky" in bugs and count == 3)
         if "dead-workers" in bugs:  # 16 workers take turns, and an error disables one for good.
             is_good = all((count - error) % 16 for error in errors)
+        if "dead-neighbor" in bugs and errors:  # 16 workers take turns, and an error disables the next but one.
+            is_good = is_good and (count - errors[-1]) % 16 != 2
         if "stale-workers" in bugs and errors:  # 32 workers take turns, and each fails once after an error.
             is_good = count >= errors[-1] + 32
         if "slow-worker" in bugs and errors and count == errors[-1] + 3:

@@ -73,8 +73,12 @@ class SupervisionTest(ServiceCase):
         result = self.run_service("dead-workers", "--only", "throttle", "--requests", "16", *SOON, "--output", "text",
                                   "--save", "drill.html")
         self.assertEqual(1, result.status, result)
-        self.assertIn("requires 16 consecutive successes, and saw at most 13", " ".join(result.stdout.split()))
+        self.assertIn("requires 60 consecutive successes, and saw at most 13", " ".join(result.stdout.split()))
         self.assertIn(b'<mark class="bad">STAYED DOWN', self.estate.read("drill.html"))
+
+    def test_small_sample_is_not_repeated_until_it_misses_the_dead_workers(self):
+        trial = self.scenarios("dead-neighbor", "--only", "throttle", "--requests", "10", *SOON, status=1)["throttle"]
+        self.assertEqual(("stuck", "no-recovery"), (trial["verdict"], trial["reason"]))
 
     def test_workers_that_each_fail_once_pass(self):
         trial = self.scenarios("stale-workers", "--only", "throttle", "--requests", "1", status=0)["throttle"]

@@ -20,6 +20,7 @@
 #define PAUSE_MIN_MS 25
 #define PAUSE_MAX_MS 1000
 #define PAUSE_DIVISOR 20
+#define REPEATED_SAMPLE_MIN 60
 
 static bool is_healthy(const struct supervisor *supervisor)
 {
@@ -194,6 +195,10 @@ static bool await_recovery(struct supervisor *supervisor)
 			(void)ports_sleep(supervisor->request->ports, PAUSE_MIN_MS);
 		mark = send_one(supervisor);
 		if (mark.kind != MARK_SUCCEEDED) {
+			/* If small samples were repeated, one would miss the dead workers by luck.
+			 */
+			if (streak.length > 0 && facts->sample < REPEATED_SAMPLE_MIN)
+				facts->sample = REPEATED_SAMPLE_MIN;
 			facts->has_failed_afterward = true;
 			back_off(supervisor, last_success);
 			streak = (struct streak){.work = count_work(supervisor),
