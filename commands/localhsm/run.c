@@ -454,8 +454,10 @@ static void check_waits(const struct run *run, struct run_summary *summary)
 		if (summary->has_failed && run->child.exit_request == 0)
 			(void)!estate_list_pending(host->estate, &summary->pending, &ignored);
 	} else if (!summary->has_failed && lag == run->start_lag) {
-		(void)!api_find_asynchronous_call(
-		    host->estate, run->start_time, &summary->untested_operation, &ignored);
+		struct asynchronous_calls calls;
+
+		(void)!api_find_asynchronous_calls(host->estate, run->start_time, &calls, &ignored);
+		summary->untested_operation = calls.first;
 	}
 }
 

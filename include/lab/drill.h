@@ -266,6 +266,7 @@ struct drill_trial {
 	const char *command;
 	/* For VARIANT_LAG, one line for each operation that was pending when the command ended. */
 	const char *pending;
+	const char *last_asynchronous_call; /* For VARIANT_LAG, a name such as "CreateHsm". */
 	struct drill_run runs[DRILL_RUNS_MAX];
 	/* Number of times that this trial has run the tested command. */
 	size_t n_runs;
@@ -347,8 +348,8 @@ struct drill {
 	 */
 	size_t n_skipped, n_skipped_reads;
 	bool has_lag; /* True if asynchronous operations take time in every run. */
-	/* The baseline's first asynchronous call, or NULL if the trial DRILL_WAITS isn't needed. */
-	const char *asynchronous_call;
+	/* True if the baseline made an asynchronous call, which the trial DRILL_WAITS must test. */
+	bool needs_waits_trial;
 	bool has_untested_waits; /* True if that trial timed out. It is then not listed. */
 	bool has_stopped;        /* True if --fail-fast stopped the drill early. */
 	bool is_interrupted; /* True if a signal stopped the drill. Only finished trials are listed.

@@ -37,13 +37,16 @@ MUST_CHECK int estate_list_pending(struct estate *estate, struct bytes *lines, s
 
 /* The user agent of the KMS calls that 'localhsm apply' makes. */
 #define APPLY_USER_AGENT "localhsm apply"
+/* Each field is a static name such as "CreateHsm", or NULL if there was no call. */
+struct asynchronous_calls {
+	const char *first, *last;
+};
 /*
- * Finds the first asynchronous operation that a user called successfully at or after 'since', which
- * is a time from estate_now(). Sets *operation to a static name such as "CreateHsm", or to NULL.
- * The calls of setup commands, such as 'localhsm apply', don't count.
+ * Finds the asynchronous operations that a user called successfully at or after 'since', which is a
+ * time from estate_now(). The calls of setup commands, such as 'localhsm apply', don't count.
  */
-MUST_CHECK int api_find_asynchronous_call(
-    struct estate *estate, int64_t since, const char **operation, struct error *err);
+MUST_CHECK int api_find_asynchronous_calls(
+    struct estate *estate, int64_t since, struct asynchronous_calls *calls, struct error *err);
 
 /*
  * Keeps a custom key store CONNECTING or DISCONNECTING for as long as the lag requires. Must be

@@ -42,21 +42,23 @@ static bool is_user_call(const char *text, const struct operation *operation)
 	return matches;
 }
 
-static int keep_first(void *to, const char *record, struct error *err UNUSED)
+static int note_call(void *to, const char *record, struct error *err UNUSED)
 {
-	const char **first = to;
+	struct asynchronous_calls *calls = to;
 
-	for (size_t i = 0; !*first && i < ARRAY_LENGTH(operations); i++) {
+	for (size_t i = 0; i < ARRAY_LENGTH(operations); i++) {
 		if (is_user_call(record, &operations[i]))
-			*first = operations[i].name;
+			calls->last = operations[i].name;
 	}
+	if (!calls->first)
+		calls->first = calls->last;
 	return 0;
 }
 
-int api_find_asynchronous_call(
-    struct estate *estate, int64_t since, const char **operation, struct error *err)
+int api_find_asynchronous_calls(
+    struct estate *estate, int64_t since, struct asynchronous_calls *calls, struct error *err)
 {
-	*operation = NULL;
+	*calls = (struct asynchronous_calls){NULL, NULL};
 	return api_log_read(
-	    estate, &(struct api_log_filter){.since = since}, keep_first, (void *)operation, err);
+	    estate, &(struct api_log_filter){.since = since}, note_call, calls, err);
 }

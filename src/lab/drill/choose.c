@@ -148,7 +148,7 @@ static int add_first_round(const struct setup *setup, const struct drill_request
 
 	drill->n_skipped = add_fault_trials(request, drill, drill->changes, drill->n_changes);
 	drill->n_skipped_reads = add_fault_trials(request, drill, drill->reads, drill->n_reads);
-	if (drill->asynchronous_call)
+	if (drill->needs_waits_trial)
 		add_if_selected(request, drill, waits_trial);
 	for (enum guess_id id = 0; id < GUESS_COUNT; id++) {
 		if (setup->guesses.has[id] && has_plausible_alternative(id))
@@ -184,7 +184,7 @@ int drill_choose_trials(const struct setup *setup, struct drill *drill, struct e
 		rc = add_first_round(setup, &single, drill, err);
 	}
 	/* The waits belong to the baseline, so they are tested with --only too. */
-	if (rc == 0 && drill->asynchronous_call && !drill_find_trial(drill, DRILL_WAITS)) {
+	if (rc == 0 && drill->needs_waits_trial && !drill_find_trial(drill, DRILL_WAITS)) {
 		add_trial(drill, waits_trial);
 		drill->trials[drill->n_trials - 1].is_implied = true;
 	}

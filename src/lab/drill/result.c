@@ -68,6 +68,7 @@ static void transfer_result(struct channel *channel, struct drill_trial *trial)
 	TRANSFER(channel, trial->guesses);
 	transfer_text(channel, &trial->command);
 	transfer_text(channel, &trial->pending);
+	transfer_text(channel, &trial->last_asynchronous_call);
 
 	TRANSFER(channel, trial->lapse);
 	transfer_text(channel, &trial->lapse.program);

@@ -10,6 +10,7 @@
 
 int waits_learn(struct setup *setup, struct drill *drill, struct error *err)
 {
+	struct asynchronous_calls calls = {NULL, NULL};
 	struct estate *estate = NULL;
 	int rc;
 
@@ -17,9 +18,9 @@ int waits_learn(struct setup *setup, struct drill *drill, struct error *err)
 		return 0;
 	rc = trial_open_estate(setup, 0, &estate, err);
 	if (rc == 0)
-		rc = api_find_asynchronous_call(
-		    estate, setup->start_time, &drill->asynchronous_call, err);
+		rc = api_find_asynchronous_calls(estate, setup->start_time, &calls, err);
 	estate_close(estate);
+	drill->needs_waits_trial = calls.first != NULL;
 	return rc;
 }
 
@@ -40,13 +41,17 @@ struct setup waits_adjust_limits(const struct setup *setup, const struct drill_t
 int waits_read_pending(
     const struct setup *setup, size_t number, struct drill_trial *trial, struct error *err)
 {
+	struct asynchronous_calls calls = {NULL, NULL};
 	struct bytes lines = BYTES_INIT;
 	struct estate *estate = NULL;
 	int rc = trial_open_estate(setup, number, &estate, err);
 
 	if (rc == 0)
 		rc = estate_list_pending(estate, &lines, err);
+	if (rc == 0)
+		rc = api_find_asynchronous_calls(estate, setup->start_time, &calls, err);
 	estate_close(estate);
+	trial->last_asynchronous_call = calls.last;
 	trial->pending = pool_take(setup->pool, &lines);
 	return rc;
 }

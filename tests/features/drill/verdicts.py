@@ -314,6 +314,16 @@ class WaitsTest(DrillCase):
         trial = self.trial(self.add_hsm("is_active && carol; true"), "waits", status=1)
         self.assertEqual((trial["verdict"], trial["reason"]), ("silent", "missing-wait"))
 
+    def test_last_call_is_named_if_the_rejected_call_finishes_the_operation(self):
+        script = self.add_hsm(f"""until is_active; do :; done
+            api() {{ localhsm cloudhsmv2 "$@" --cluster-id {self.estate.clusters["source"]}; }}
+            hsms() {{ localhsm cloudhsmv2 describe-clusters --query 'Clusters[].Hsms[].HsmId' --output text; }}
+            for each in $(hsms); do api delete-hsm --hsm-id $each; done
+            hsms; hsms; api delete-cluster""")
+        result = self.run_drill(script, "--only", "waits", "--output", "text")
+        self.assertEqual(result.status, 1, result)
+        self.assertIn("its last asynchronous call was DeleteHsm.", " ".join(result.stdout.split()))
+
     def test_script_that_polls_passes(self):
         self.assertEqual(self.trial(self.add_hsm("until is_active; do :; done"), "waits")["verdict"], "same")
 
