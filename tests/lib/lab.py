@@ -14,6 +14,7 @@ import os
 import pathlib
 import re
 import select
+import shlex
 import shutil
 import sqlite3
 import subprocess
@@ -127,6 +128,16 @@ class Lab:
         os.makedirs(self.bin)
         for program in built("LOCALHSM_TEST_PROGRAMS", "{}"):
             shutil.copy2(program, self.bin)
+        if python := os.environ.get("LOCALHSM_TEST_PYTHON"):
+            self._choose_runbook_python(python)
+
+    def _choose_runbook_python(self, python):
+        """Makes every runbook use this interpreter. Other scripts keep the tests' Python, which has their packages."""
+        wrapper = pathlib.Path(self.program("python3"))
+        # Only the runbook's launcher passes the options -I and -S.
+        wrapper.write_text(f'#!/bin/sh\n[ "${{1-}} ${{2-}}" != "-I -S" ] || exec {shlex.quote(python)} "$@"\n'
+                           f'exec {shlex.quote(sys.executable)} "$@"\n')
+        wrapper.chmod(0o755)
 
     def __enter__(self):
         return self

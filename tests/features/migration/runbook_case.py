@@ -134,8 +134,6 @@ class RunbookTest(LabTest):
         os.mkdir(estate.path("shims"))
         for program in ("aws", "cloudhsm-cli"):
             os.chmod(estate.write(f"shims/{program}", SHIM.read_text()), 0o700)
-        if os.environ.get("LOCALHSM_TEST_PYTHON"):  # Runs the runbook with another version of Python.
-            os.symlink(os.environ["LOCALHSM_TEST_PYTHON"], estate.path("shims/python3"))
         return estate
 
     def add_cluster(self, *options):

@@ -78,8 +78,6 @@ class Account:
         self.estate.shell('cp -a move second; cp -a "$LOCALHSM_CLIENT" second-client; mkdir shims')
         for program in "aws", "cloudhsm-cli":
             os.chmod(self.estate.write(f"shims/{program}", SHIM.read_text()), 0o700)
-        if os.environ.get("LOCALHSM_TEST_PYTHON"):
-            os.symlink(os.environ["LOCALHSM_TEST_PYTHON"], self.estate.path("shims/python3"))
         self.estate.freeze()
 
     def _apply(self, clusters):
