@@ -39,15 +39,13 @@ int64_t estate_lag_realistic(enum lag lag)
 	return realistic[lag];
 }
 
-int64_t estate_lag_short(enum lag lag)
+static int64_t short_duration(enum lag lag)
 {
 	/* Short lag leaves out CloudHSM Classic, and rotation, which has its own delay in strict mode. */
 	if (lag == LAG_CLASSIC_SETUP || lag == LAG_CLASSIC_DELETE || lag == LAG_KMS_ROTATION)
 		return 0;
 	/* AWS doesn't promise that a new HSM gets a user who is created just after CreateHsm. */
-	if (lag == LAG_HSM_SNAPSHOT)
-		return 0;
-	return realistic[lag] < SHORT_LAG_MAX ? realistic[lag] : SHORT_LAG_MAX;
+	return lag == LAG_HSM_SNAPSHOT ? 0 : SHORT_LAG;
 }
 
 int estate_lag_setting(struct estate *estate, enum lag_setting *setting, struct error *err)
@@ -84,7 +82,7 @@ int estate_lag(struct estate *estate, enum lag lag, int64_t *lasts, struct error
 		 * What a task starts, such as a new HSM's backup or the next step of a migration,
 		 * takes no time. Otherwise, it would outlast the operation's third poll.
 		 */
-		*lasts = estate_lag_short(lag);
+		*lasts = short_duration(lag);
 	}
 	return 0;
 }

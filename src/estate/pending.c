@@ -12,24 +12,18 @@
 
 /* The tasks that end an asynchronous operation. 'noun' is NULL for every other task. */
 static const struct operation {
-	enum lag lag;
 	const char *name, *noun, *progress;
 } operations[TASK_KINDS + 1] = {
-    [TASK_CLUSTER_CREATED] = {LAG_CLUSTER_CREATE, "CreateCluster", "Cluster", "being created"},
-    [TASK_CLUSTER_INITIALIZED] = {LAG_CLUSTER_INITIALIZE, "InitializeCluster", "Cluster",
-	"being initialized"},
-    [TASK_CLUSTER_ACTIVATED] = {LAG_CLUSTER_ACTIVATE, "cluster activate", "Cluster",
-	"being activated"},
-    [TASK_CLUSTER_DELETED] = {LAG_CLUSTER_DELETE, "DeleteCluster", "Cluster", "being deleted"},
-    [TASK_CLUSTER_MODIFIED] = {LAG_HSM_MODIFY, "ModifyCluster", "Cluster", "changing its HSM type"},
-    [TASK_HSM_ACTIVE] = {LAG_HSM_CREATE, "CreateHsm", "HSM", "being created"},
-    [TASK_HSM_DELETED] = {LAG_HSM_DELETE, "DeleteHsm", "HSM", "being deleted"},
-    [TASK_BACKUP_READY] = {LAG_BACKUP, "Backup creation or CopyBackupToRegion", "Backup",
-	"being created"},
-    [TASK_KMS_KEY] = {LAG_KMS_TRANSITION, "ReplicateKey or UpdatePrimaryRegion", "KMS key",
-	"being created or updated"},
-    [TASK_KEY_STORE_READY] = {LAG_KEY_STORE_CONNECT,
-	"ConnectCustomKeyStore or DisconnectCustomKeyStore", "Key store",
+    [TASK_CLUSTER_CREATED] = {"CreateCluster", "Cluster", "being created"},
+    [TASK_CLUSTER_INITIALIZED] = {"InitializeCluster", "Cluster", "being initialized"},
+    [TASK_CLUSTER_ACTIVATED] = {"cluster activate", "Cluster", "being activated"},
+    [TASK_CLUSTER_DELETED] = {"DeleteCluster", "Cluster", "being deleted"},
+    [TASK_CLUSTER_MODIFIED] = {"ModifyCluster", "Cluster", "changing its HSM type"},
+    [TASK_HSM_ACTIVE] = {"CreateHsm", "HSM", "being created"},
+    [TASK_HSM_DELETED] = {"DeleteHsm", "HSM", "being deleted"},
+    [TASK_BACKUP_READY] = {"Backup creation or CopyBackupToRegion", "Backup", "being created"},
+    [TASK_KMS_KEY] = {"ReplicateKey or UpdatePrimaryRegion", "KMS key", "being created or updated"},
+    [TASK_KEY_STORE_READY] = {"ConnectCustomKeyStore or DisconnectCustomKeyStore", "Key store",
 	"connecting or disconnecting"},
 };
 
@@ -45,7 +39,7 @@ static int visit_key(struct estate *estate, const struct task_row *task, visit_f
 	bool found = false;
 	int rc;
 
-	if (task->due > store_monotonic_now(estate->store) + SHORT_LAG_MAX)
+	if (task->due > store_monotonic_now(estate->store) + SHORT_LAG)
 		return 0;
 	rc = kms_key_of_task(estate->store, task->resource_id, &key, &found, err);
 	if (rc != 0 || !found)
@@ -96,15 +90,15 @@ int estate_list_pending(struct estate *estate, struct bytes *lines, struct error
 
 /*
  * Returns the due time after 'polls' more polls. An operation that began with realistic lag is
- * first cut to its short duration. The result is never in the past, because a task runs as of its
+ * first cut to SHORT_LAG. The result is never in the past, because a task runs as of its
  * due time.
  */
-static int64_t due_after_polls(struct estate *estate, enum lag lag, int64_t due, int polls)
+static int64_t due_after_polls(struct estate *estate, int64_t due, int polls)
 {
-	const int64_t now = store_monotonic_now(estate->store), duration = estate_lag_short(lag);
-	int64_t left = due - now < duration ? due - now : duration;
+	const int64_t now = store_monotonic_now(estate->store);
+	int64_t left = due - now < SHORT_LAG ? due - now : SHORT_LAG;
 
-	left -= polls * (duration / POLLS_TO_FINISH + 1);
+	left -= polls * (SHORT_LAG / POLLS_TO_FINISH + 1);
 	return left > 0 ? now + left : now;
 }
 
@@ -122,23 +116,22 @@ static int hasten_snapshot(struct estate *estate, const char *hsm_id, int polls,
 	if (rc != 0 || !found)
 		return rc;
 	return store_task_put(estate->store, TASK_HSM_SNAPSHOT, hsm_id,
-	    due_after_polls(estate, LAG_HSM_CREATE, task.due, polls), err);
+	    due_after_polls(estate, task.due, polls), err);
 }
 
 static int hasten(struct estate *estate, const struct task_row *task, struct kms_key *key,
     void *context, struct error *err)
 {
-	const enum lag lag = operations[task->kind].lag;
 	const int *polls = context;
 	int rc;
 
 	/* Storing a KMS key also reschedules its task. */
 	if (key) {
-		key->transition_end = due_after_polls(estate, lag, key->transition_end, *polls);
+		key->transition_end = due_after_polls(estate, key->transition_end, *polls);
 		return kms_key_put(estate->store, key, err);
 	}
 	rc = store_task_put(estate->store, task->kind, task->resource_id,
-	    due_after_polls(estate, lag, task->due, *polls), err);
+	    due_after_polls(estate, task->due, *polls), err);
 	return rc == 0 && task->kind == TASK_HSM_ACTIVE
 		   ? hasten_snapshot(estate, task->resource_id, *polls, err)
 		   : rc;

@@ -202,11 +202,10 @@ enum lag {
 	LAG_KEY_STORE_CONNECT,
 	LAG_KEY_STORE_DISCONNECT,
 };
-#define SHORT_LAG_MAX (60 * USEC_PER_SEC)
+/* The time that an operation takes with 'lag short' if nobody polls. */
+#define SHORT_LAG (60 * USEC_PER_SEC)
 /* Returns the estimated time that an operation takes on AWS, in microseconds. */
 int64_t estate_lag_realistic(enum lag lag);
-/* Returns the time that an operation takes with 'lag short' if nobody polls, in microseconds. */
-int64_t estate_lag_short(enum lag lag);
 /* Sets *lasts to an operation's duration with the estate's 'lag' setting, in microseconds. */
 MUST_CHECK int estate_lag(struct estate *estate, enum lag lag, int64_t *lasts, struct error *err);
 /*

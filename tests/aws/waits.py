@@ -79,6 +79,7 @@ class ShortLagTest(ClusterCase):
     def test_polls_finish_a_replica(self):
         key, _ = self.make(MultiRegion=True)
         self.kms.replicate_key(KeyId=key, ReplicaRegion="eu-west-1")
+        self.pass_time("10s")  # A slow script must not pass by luck, although a replica is quick on AWS.
         states = poll(lambda: self.call("DescribeKey", "eu-west-1", KeyId=key)["KeyMetadata"]["KeyState"])
         self.assertEqual(("Creating", "Enabled"), (states[0], states[-1]))
 
