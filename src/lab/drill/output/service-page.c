@@ -189,7 +189,7 @@ static void put_limits(struct page *page, const struct drill *drill)
 	const struct drill_trial *password = find_trial(drill, SCENARIO_PASSWORD, false);
 
 	page_say(page,
-	    "After a fault, the drill requires %u consecutive successes. " SCENARIO_LIMITS,
+	    "After a fault, the drill requires at least %u consecutive successes. " SCENARIO_LIMITS,
 	    scenario_sample(drill->service.n_requests));
 	if (drill->has_network)
 		page_say(page, " The service could use your network, and the drill didn't undo its "

@@ -195,7 +195,9 @@ static bool await_recovery(struct supervisor *supervisor)
 			(void)ports_sleep(supervisor->request->ports, PAUSE_MIN_MS);
 		mark = send_one(supervisor);
 		if (mark.kind != MARK_SUCCEEDED) {
-			/* If small samples were repeated, one would miss the dead workers by luck.
+			/*
+			 * A failure after a success suggests that some workers are dead. Enlarge a
+			 * small sample, because repeating it would soon miss those workers by luck.
 			 */
 			if (streak.length > 0 && facts->sample < REPEATED_SAMPLE_MIN)
 				facts->sample = REPEATED_SAMPLE_MIN;
