@@ -131,8 +131,21 @@ class Both:
         return {**CREDENTIALS, "AWS_CONFIG_FILE": os.path.join(work, "config"), "AWS_PAGER": "",
                 "AWS_SHARED_CREDENTIALS_FILE": os.path.join(work, "credentials"), "HOME": work, **variables}
 
+    def has_new_whole_second(self, text):
+        return any("." not in moment and moment not in self.known for moment in MOMENT.findall(text))
+
     def run(self, line):
         """Runs a command with the AWS CLI and with localhsm, and returns (status, stdout, stderr) for each."""
+        results = self.run_once(line)
+        # One timestamp in a thousand falls on a whole second. Both programs then omit the fraction, which changes the
+        # layout of a table, so the two outputs can't be compared.
+        if any(self.has_new_whole_second(out) for _, out, _ in results):
+            self.restore()
+            results = self.run_once(line)
+        return tuple((status, self.settled(out), FRAME.sub("<usage>", self.settled(err)).strip())
+                     for status, out, err in results)
+
+    def run_once(self, line):
         for name, value in self.names.items():
             line = line.replace(f"<{name}>", value)
         words, variables = shlex.split(line), {}
@@ -147,8 +160,7 @@ class Both:
         done = self.estate.run("localhsm", *words,
                                env=self.environment(self.estate.work, variables))
         ours = done.status, done.stdout, re.sub(r"\blocalhsm\b", "aws", done.stderr)
-        return tuple((status, self.settled(out), FRAME.sub("<usage>", self.settled(err)).strip())
-                     for status, out, err in (theirs, ours))
+        return theirs, ours
 
 
 def lines(name):
