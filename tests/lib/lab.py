@@ -2,7 +2,7 @@
 back between cases, and ways to run commands.
 
 The programs come from LOCALHSM_TEST_PROGRAMS (paths divided by ":"), which meson sets, or from the build
-directory build/ of the tree, and are copied to the bin directory of a prefix of their own. Nothing of the
+directory BUILD, and are copied to the bin directory of a prefix of their own. Nothing of the
 caller's environment reaches them, except PATH. sharing.py says how the estates get into PostgreSQL.
 """
 
@@ -27,9 +27,22 @@ import sanitizers
 import sharing
 import unavailable
 
-BUILD = os.path.realpath(os.path.join(os.path.dirname(os.path.abspath(__file__)),
-                                      os.pardir, os.pardir, "build"))
-with open(os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, os.pardir, "meson.build")) as build_file:
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+
+
+def latest_build():
+    """Returns the directory of 'meson setup build' or that of scripts/test, whichever was built last."""
+    candidates = ROOT / "build", pathlib.Path(os.environ.get("LOCALHSM_BUILD") or ROOT / "build", "gcc")
+    logs = filter(os.path.exists, (directory / ".ninja_log" for directory in candidates))
+    return max(logs, key=os.path.getmtime, default=ROOT / "build" / ".ninja_log").parent
+
+
+BUILD = os.path.abspath(os.environ.get("LOCALHSM_TEST_BUILD") or latest_build())
+PKCS11_MODULE = os.path.join(BUILD, "libraries", "pkcs11", "libcloudhsm_pkcs11.so")
+# Meson passes the library only to the tests that depend on it. A test that is run directly always gets it.
+if "LOCALHSM_TEST_PROGRAMS" not in os.environ and os.path.exists(PKCS11_MODULE):
+    os.environ.setdefault("LOCALHSM_TEST_PKCS11", PKCS11_MODULE)
+with open(ROOT / "meson.build") as build_file:
     # The rows of program_folders.
     PROGRAMS = tuple(sorted(re.findall(r"^  \['(.+)', '.+'\],$", build_file.read(), re.M)))
 # Scripts that do what an operator does beside the programs.
@@ -111,22 +124,28 @@ def lacks_openssl(answer):
 
 
 def built(variable, place):
-    """Paths from a variable that meson sets, or else of what each program has at a place in build/."""
+    """Paths from a variable that meson sets, or else of what each program has at a place in BUILD."""
     if variable in os.environ:
         return os.environ[variable].split(":")
-    return [os.path.join(BUILD, place.format(program)) for program in PROGRAMS]
+    paths = [os.path.join(BUILD, place.format(program)) for program in PROGRAMS]
+    for path in paths:
+        if not os.path.exists(path):
+            sys.exit(f"{path} doesn't exist. Build localhsm as HACKING.md describes, or set LOCALHSM_TEST_BUILD to the "
+                     "directory of a complete build.")
+    return paths
 
 
 class Lab:
     """One temporary directory that holds everything; a context manager."""
 
     def __init__(self):
+        programs = built("LOCALHSM_TEST_PROGRAMS", "{}")
         self.dir = os.path.realpath(tempfile.mkdtemp(prefix="localhsm-test-"))
         self.prefix = os.path.join(self.dir, "prefix")
         self.bin = os.path.join(self.prefix, "bin")
         self.estates = {}
         os.makedirs(self.bin)
-        for program in built("LOCALHSM_TEST_PROGRAMS", "{}"):
+        for program in programs:
             shutil.copy2(program, self.bin)
         if python := os.environ.get("LOCALHSM_TEST_PYTHON"):
             self._choose_runbook_python(python)

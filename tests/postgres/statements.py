@@ -16,7 +16,6 @@ import lab
 import postgres
 import sharing
 
-BUILD = os.environ["LOCALHSM_TEST_BUILD"]
 SOURCE = re.compile(r"src/store/(rows/)?[\w-]+\.c$")
 LITERAL = r'"(?:[^"\\\n]|\\.)*"'
 # Matches adjacent C string literals, optionally followed by a string that lists the SQL parameter types.
@@ -26,12 +25,12 @@ TYPES = {"i": "bigint", "t": "text", "b": "bytea"}
 
 
 def preprocessed():
-    with open(os.path.join(BUILD, "compile_commands.json"), encoding="utf-8") as file:
+    with open(os.path.join(lab.BUILD, "compile_commands.json"), encoding="utf-8") as file:
         entries = {entry["file"]: entry for entry in json.load(file) if SOURCE.search(entry["file"])}
     for path, entry in entries.items():
         words = shlex.split(entry["command"])
         options = [word for word in words if word.startswith(("-I", "-iquote", "-D", "-std"))]
-        yield subprocess.check_output(["cc", "-E", "-P", *options, path], cwd=BUILD, encoding="utf-8")
+        yield subprocess.check_output(["cc", "-E", "-P", *options, path], cwd=lab.BUILD, encoding="utf-8")
 
 
 def statements():

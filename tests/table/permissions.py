@@ -2,7 +2,7 @@
 """Who may run which command: the tables of the shell and of the HSM say what permissions.txt says, agree with one
 another, and the programs do as they say.
 
-usage: permissions.py DUMP       DUMP prints the tables; --update writes permissions.txt anew
+usage: permissions.py [DUMP] [--update]     DUMP prints the tables; --update writes permissions.txt anew
 """
 
 import os
@@ -16,7 +16,7 @@ import tables
 import lab
 from lab import ADMIN, ALICE, BOB, PASSWORD, LabTest
 
-DUMP = ""
+DUMP = os.path.join(lab.BUILD, "tests", "table", "permission-dump")
 FILE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "permissions.txt")
 HEAD = """\
 # Who may run each command of cloudhsm-cli: command (what of it) | who asks | yes, or the name of the refusal.
@@ -208,7 +208,8 @@ def update():
 
 
 if __name__ == "__main__":
-    DUMP = sys.argv.pop(1)
+    if sys.argv[1:] and not sys.argv[1].startswith("-"):
+        DUMP = sys.argv.pop(1)
     if sys.argv[1:] == ["--update"]:
         update()
     else:

@@ -10,10 +10,10 @@ import tempfile
 import time
 import unittest
 
+import lab
 from terminal import TIMEOUT, Terminal
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-COMPLETIONS = os.path.join(os.environ.get("LOCALHSM_TEST_BUILD", os.path.join(ROOT, "build")), "cli")
+COMPLETIONS = os.path.join(lab.BUILD, "cli")
 
 STAND_IN = r"""#!/bin/bash
 if [[ $1 != __describe ]]; then

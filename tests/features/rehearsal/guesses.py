@@ -18,7 +18,7 @@ from guess_list import GUESSES
 from lab import LabTest
 
 FUNCTIONS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "guesses.sh")
-MODULE = os.path.join(os.environ.get("LOCALHSM_TEST_BUILD", lab.BUILD), "libraries", "pkcs11", "libcloudhsm_pkcs11.so")
+MODULE = os.path.join(lab.BUILD, "libraries", "pkcs11", "libcloudhsm_pkcs11.so")
 ENGINE = os.path.join(os.path.dirname(MODULE), "..", "openssl", "libcloudhsm_openssl_engine.so")
 
 BACKUP = "backup-abcdefghijk"

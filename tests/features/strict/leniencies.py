@@ -18,7 +18,7 @@ from lab import LabTest
 from leniency_list import LENIENCIES
 
 HERE = pathlib.Path(__file__).resolve().parent
-LIBRARIES = os.path.join(os.environ.get("LOCALHSM_TEST_BUILD", lab.BUILD), "libraries")
+LIBRARIES = os.path.join(lab.BUILD, "libraries")
 MODULES = {"MODULE": os.path.join(LIBRARIES, "pkcs11", "libcloudhsm_pkcs11.so"),
            "ENGINE": os.path.join(LIBRARIES, "openssl", "libcloudhsm_openssl_engine.so")}
 CREATE = "localhsm cloudhsmv2 create-cluster --subnet-ids $(localhsm status | jq -r '.data.subnets[0][\"subnet-id\"]')"
