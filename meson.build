@@ -47,15 +47,24 @@ coverage = has_libfuzzer ? ['-fsanitize-coverage=inline-8bit-counters,pc-table,t
 
 openssl = dependency('libcrypto', version: '>=3.0')
 sqlite = dependency('sqlite3', version: '>=3.37')
-# Use only the headers of these libraries. libpq is loaded at run time for a PostgreSQL estate, and libmicrohttpd is
-# loaded when the HTTP server starts.
-libpq = dependency('libpq').partial_dependency(compile_args: true, includes: true)
-microhttpd = dependency('libmicrohttpd', version: '>=0.9.73').partial_dependency(compile_args: true, includes: true)
 cjson = dependency('libcjson')
 libedit = dependency('libedit')
-libcbor = dependency('libcbor', version: '>=0.8')
 libm = cc.find_library('m', required: false)
 threads = dependency('threads')
+
+libpq = dependency('libpq', required: get_option('postgres'))
+microhttpd = dependency('libmicrohttpd', version: '>=0.9.73', required: get_option('endpoint'))
+libcbor = dependency('libcbor', version: '>=0.8', required: get_option('endpoint'))
+p11_kit = dependency('p11-kit-1', required: false)
+has_postgres = libpq.found()
+has_endpoint = microhttpd.found() and libcbor.found()
+summary({
+  'cloudhsm-cli and the other programs': 'on',
+  'AWS API endpoint (serve, run, drill)':
+    has_endpoint ? 'on' : 'off: it needs libmicrohttpd-dev, libcbor-dev, and -Dendpoint=enabled',
+  'Shared estates (PostgreSQL)': has_postgres ? 'on' : 'off: they need libpq-dev and -Dpostgres=enabled',
+  'PKCS #11 library': p11_kit.found() ? 'on' : 'off: it needs libp11-kit-dev',
+})
 
 # Our headers are included by their paths: "base/error.h", "store/db.h", "commands/common/roles.h".
 root = meson.current_source_dir()
@@ -88,9 +97,10 @@ foreach row : program_folders
 endforeach
 
 client_prefix = ['-DCLIENT_PREFIX="@0@"'.format(get_option('client-prefix'))]
-# The version of AWS's Client SDK that is part of the JAR file's name.
+# The version of AWS's Client SDK that the programs and libraries report. It is also part of the JAR file's name.
 sdk_version = '5.18.1'
-version = ['-DLOCALHSM_VERSION="@0@"'.format(meson.project_version())]
+version = ['-DLOCALHSM_VERSION="@0@"'.format(meson.project_version()), '-DSDK_VERSION="@0@"'.format(sdk_version),
+  '-DSDK_VERSION_MAJOR=' + sdk_version.split('.')[0], '-DSDK_VERSION_MINOR=' + sdk_version.split('.')[1]]
 # Build options that our static libraries share. Implicit include directories are off, because our time.h would hide the
 # system's.
 layer = {'c_args': coverage + version + client_prefix, 'implicit_include_directories': false}
@@ -129,7 +139,6 @@ foreach name : program_names
     install: true)
 endforeach
 
-p11_kit = dependency('p11-kit-1', required: get_option('tests') == 'true')
 subdir('libraries')
 subdir('man')
 subdir('docs')
@@ -143,5 +152,5 @@ install_subdir('scripts/drill-examples', install_dir: get_option('datadir') / 'l
 if get_option('tests') != 'false'
   subdir('tests')
 else
-  summary('tests', 'off: -Dtests=false')
+  summary('Tests', 'off: -Dtests=false')
 endif

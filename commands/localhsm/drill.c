@@ -23,6 +23,7 @@
 #include "lab/workspace.h"
 #include "localhsm/config.h"
 #include "localhsm/host-places.h"
+#include "localhsm/server.h"
 #include "localhsm/journal.h"
 #include "localhsm/snapshot.h"
 
@@ -550,6 +551,8 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 	if (rc == 0 && args_has(args, OPT_REQUEST) && drill_is_supervisor())
 		return supervise(context, args, reply, err);
+	if (rc == 0)
+		rc = server_check_library(err);
 	if (rc == 0 && contents.plan_path)
 		rc = lab_plan_read(contents.plan_path, getenv, &contents.plan, err);
 	if (rc != 0)

@@ -334,6 +334,8 @@ static int prepare(struct run *run, struct error *err)
 	int rc = app_export_password(app, err);
 
 	if (rc == 0)
+		rc = server_check_library(err);
+	if (rc == 0)
 		rc = read_users(run, err);
 	if (rc == 0 && run->contents.plan_path)
 		rc = lab_plan_read(run->contents.plan_path, getenv, &run->contents.plan, err);

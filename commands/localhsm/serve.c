@@ -352,6 +352,8 @@ static int serve(struct command_context *context, const struct args *args,
 	else if (rc == 0 && !args_has(args, OPT_NO_AUTH))
 		rc = require_loopback(addresses, err);
 	if (rc == 0)
+		rc = server_check_library(err);
+	if (rc == 0)
 		rc = prepare_estate(context, args_text(args, OPT_APPLY), err);
 	if (rc == 0)
 		rc = ports_uuid(&app->host.ports, token, err);

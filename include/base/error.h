@@ -80,6 +80,11 @@ enum error_cause {
 	 * Used with ERR_LAB.
 	 */
 	CAUSE_USER_ABSENT,
+	/*
+	 * The feature was omitted from this build, so installing its library wouldn't help. Used
+	 * with ERR_DATABASE_LIBRARY and ERR_SERVE.
+	 */
+	CAUSE_NOT_BUILT,
 };
 
 #define ERROR_TEXT_MAX 1024

@@ -79,7 +79,10 @@ struct server_access {
 	const char *ec2_url;
 };
 
-/* Loads the HTTP library without starting a server. Returns ERR_SERVE if it is missing. */
+/*
+ * Loads the HTTP library without starting a server. Returns ERR_SERVE if the library is missing, or
+ * if this build has no endpoint. A command that needs the endpoint calls this before any change.
+ */
 int server_check_library(struct error *err);
 
 /*

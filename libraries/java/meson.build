@@ -9,7 +9,7 @@ if javac.found()
   jni_include_args = ['-isystem' + jdk / 'include', '-isystem' + jdk / 'include' / 'linux']
   has_java = cc.has_header('jni.h', args: jni_include_args, required: get_option('java'))
 endif
-summary('Java', has_java ? 'on' : 'off: it needs a JDK 17 or later')
+summary('JCE provider', has_java ? 'on' : 'off: it needs a JDK 17 or later')
 if not has_java
   subdir_done()
 endif

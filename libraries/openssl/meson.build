@@ -15,6 +15,8 @@ else
     'built. On Fedora, install openssl-devel-engine and configure a new build. OpenSSL 4 does not support engines.')
 endif
 
+summary({'OpenSSL provider': 'on', 'OpenSSL engine': 'engine' in openssl_kinds ? 'on' : 'off: it needs the ENGINE API'})
+
 openssl_modules = {}
 openssl_libraries = []
 foreach kind, parts : openssl_kinds

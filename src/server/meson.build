@@ -1,5 +1,10 @@
 # The HTTP endpoint that 'localhsm serve' runs.
 
+if not has_endpoint
+  server = static_library('server', 'address.c', 'omitted.c', kwargs: layer)
+  subdir_done()
+endif
+
 sources = files(
   'access.c',
   'address.c',
@@ -20,4 +25,6 @@ sources = files(
   'smithy-write.c',
   'sts.c',
 )
-server = static_library('server', sources, dependencies: [libcbor, microhttpd, threads], kwargs: layer)
+# Use only the headers of libmicrohttpd, because the library is loaded when the server starts.
+server = static_library('server', sources,
+  dependencies: [libcbor, microhttpd.partial_dependency(compile_args: true, includes: true), threads], kwargs: layer)

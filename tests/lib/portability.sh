@@ -42,7 +42,8 @@ from_conda() (
 # build_with OPTION...: builds localhsm and its tests in $work/build, and treats warnings as errors. It optimizes,
 # because GCC reports some warnings only then. An earlier build is reused if it has the same sources and options.
 build_with() {
-	set -- "$work/build" "$tree" -Dtests=true -Dshare-crypto=true -Dwerror=true -Ddebug=false -Doptimization=2 "$@"
+	set -- "$work/build" "$tree" -Dtests=true -Dshare-crypto=true -Dwerror=true -Ddebug=false -Doptimization=2 \
+		-Dendpoint=enabled -Dpostgres=enabled "$@"
 	if ! grep -sqxF -- "$*" "$work/build/test-options"; then
 		rm -rf "$work/build"
 		$launcher meson setup "$@"

@@ -138,7 +138,8 @@ void doctor_check_server(struct doctor *doctor)
 	    "'localhsm serve' and 'localhsm run' can't start a local AWS API endpoint on this "
 	    "host. %s",
 	    error->text);
-	doctor_install(doctor, "libmicrohttpd12", "libmicrohttpd");
+	if (error->cause != CAUSE_NOT_BUILT)
+		doctor_install(doctor, "libmicrohttpd12", "libmicrohttpd");
 }
 
 /* Most containers have no namespaces, and both commands still work there, so this isn't a warning.

@@ -209,7 +209,7 @@ static void repair_busy(struct doctor *doctor, const struct error *error)
 
 static void repair_database(struct doctor *doctor, const struct error *error)
 {
-	if (error->code == ERR_DATABASE_LIBRARY) {
+	if (error->code == ERR_DATABASE_LIBRARY && error->cause != CAUSE_NOT_BUILT) {
 		doctor_install(doctor, "libpq5", "libpq");
 	} else if (error->code == ERR_DATABASE_NO_ESTATE) {
 		doctor_localhsm(doctor, "leave", "--yes");
