@@ -34,7 +34,7 @@ static const struct command_group groups[] = {
 
 const struct program cloudhsm_cli = {
     .name = "cloudhsm-cli",
-    .version = "cloudhsm-cli 5.18.1",
+    .version = "cloudhsm-cli " SDK_VERSION,
     .notice = "This is localhsm " LOCALHSM_VERSION ", a simulation of AWS CloudHSM on this "
 	      "machine: no real HSM is reached",
     .about = "Manage users and keys in AWS CloudHSM clusters that localhsm simulates",

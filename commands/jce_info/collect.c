@@ -50,7 +50,8 @@ static void add_system(struct bytes *out)
 	struct utsname system;
 
 	add_heading(out, "Versions");
-	bytes_append_text(out, "cloudhsm-jce 5.18.1, simulated by localhsm " LOCALHSM_VERSION "\n");
+	bytes_append_text(
+	    out, "cloudhsm-jce " SDK_VERSION ", simulated by localhsm " LOCALHSM_VERSION "\n");
 	if (uname(&system) == 0)
 		bytes_append_format(
 		    out, "%s %s %s\n", system.sysname, system.release, system.machine);

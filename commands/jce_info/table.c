@@ -116,7 +116,7 @@ static const struct manual_section sections[] = {
 
 const struct program jce_info = {
     .name = "jce_info",
-    .version = "jce_info 5.18.1",
+    .version = "jce_info " SDK_VERSION,
     .notice = "This is localhsm " LOCALHSM_VERSION
 	      ", a simulation of AWS CloudHSM on this machine: no real HSM is reached",
     .about = "Collect support information about the JCE provider",

@@ -173,7 +173,7 @@ static int get_params(void *provider UNUSED, OSSL_PARAM *params)
 	OSSL_PARAM *status = OSSL_PARAM_locate(params, OSSL_PROV_PARAM_STATUS);
 
 	return set_text(params, OSSL_PROV_PARAM_NAME, front_end.name) &&
-	       set_text(params, OSSL_PROV_PARAM_VERSION, "5.18.1") &&
+	       set_text(params, OSSL_PROV_PARAM_VERSION, SDK_VERSION) &&
 	       set_text(params, OSSL_PROV_PARAM_BUILDINFO, "localhsm " LOCALHSM_VERSION) &&
 	       (!status || OSSL_PARAM_set_int(status, 1));
 }

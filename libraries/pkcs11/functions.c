@@ -108,7 +108,8 @@ static struct result get_info(CK_INFO *info)
 {
 	if (!info)
 		return refuse_null("pInfo");
-	*info = (CK_INFO){.cryptokiVersion = {2, 40}, .libraryVersion = {5, 18}};
+	*info = (CK_INFO){
+	    .cryptokiVersion = {2, 40}, .libraryVersion = {SDK_VERSION_MAJOR, SDK_VERSION_MINOR}};
 	slot_fill_text(info->manufacturerID, sizeof(info->manufacturerID), "CloudHSM");
 	slot_fill_text(
 	    info->libraryDescription, sizeof(info->libraryDescription), "CloudHSM PKCS#11");

@@ -36,6 +36,7 @@ sources = files(
   'wrap.c',
 )
 pkcs11_module = shared_module('cloudhsm_pkcs11', sources,
+  c_args: version,
   dependencies: [p11_kit.partial_dependency(compile_args: true, includes: true),
     cc.find_library('dl', required: false), dependency('threads'), portable['crypto'], static_sqlite],
   link_with: engine,

@@ -18,7 +18,8 @@ import tree
 FUZZ_SEEDS = os.path.join(tree.ROOT, "tests", "fuzz", "seeds")
 CPPCHECK = ["cppcheck", "--quiet", "--std=c11", "--language=c", "--inline-suppr", "-D_GNU_SOURCE",
             "--enable=warning,performance,portability", "--error-exitcode=1",
-            '-DLOCALHSM_VERSION="0"', "--suppressions-list=tests/checks/cppcheck-suppressions.txt"]
+            '-DLOCALHSM_VERSION="0"', '-DSDK_VERSION="0"',
+            "--suppressions-list=tests/checks/cppcheck-suppressions.txt"]
 TIDY = ["clang-tidy", "--quiet",
         # It turns snprintf and fprintf into macros, which hide them from the checks.
         "--extra-arg=-U_FORTIFY_SOURCE",

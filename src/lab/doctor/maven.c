@@ -52,7 +52,7 @@ static int check_library(
 		return 0;
 	for (size_t i = 0; i < ARRAY_LENGTH(artifacts); i++) {
 		(void)snprintf(cached, sizeof(cached),
-		    "%s/.m2/repository/com/amazonaws/%s/" JCE_VERSION "/%s-" JCE_VERSION ".jar",
+		    "%s/.m2/repository/com/amazonaws/%s/" SDK_VERSION "/%s-" SDK_VERSION ".jar",
 		    home, artifacts[i], artifacts[i]);
 		if (file_exists(cached))
 			compare_jars(doctor, cached, path);

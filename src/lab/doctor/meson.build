@@ -18,5 +18,4 @@ sources = files(
   'sdk3.c',
   'text.c',
 )
-doctor = static_library('doctor', sources,
-  kwargs: layer + {'c_args': layer['c_args'] + ['-DJCE_VERSION="@0@"'.format(sdk_version)]})
+doctor = static_library('doctor', sources, kwargs: layer)

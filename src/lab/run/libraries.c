@@ -15,7 +15,7 @@ static const struct library {
 } libraries[] = {
     {"LOCALHSM_PKCS11_MODULE", "libcloudhsm_pkcs11.so",
 	{LIBDIR_FROM_BINDIR, "../lib", "libraries/pkcs11"}},
-    {"LOCALHSM_JCE_JAR", "cloudhsm-jce-" JCE_VERSION ".jar",
+    {"LOCALHSM_JCE_JAR", "cloudhsm-jce-" SDK_VERSION ".jar",
 	{"../java", "../java", "libraries/java"}},
     {"LOCALHSM_OPENSSL_ENGINE", "libcloudhsm_openssl_engine.so",
 	{LIBDIR_FROM_BINDIR, "../lib", "libraries/openssl"}},

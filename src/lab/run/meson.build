@@ -21,4 +21,4 @@ libdir_from_bindir = run_command('realpath', '--canonicalize-missing', '--no-sym
   check: true).stdout().strip()
 run = static_library('run', sources,
   kwargs: layer + {'c_args': layer['c_args'] + [
-    '-DLIBDIR_FROM_BINDIR="@0@"'.format(libdir_from_bindir), '-DJCE_VERSION="@0@"'.format(sdk_version)]})
+    '-DLIBDIR_FROM_BINDIR="@0@"'.format(libdir_from_bindir)]})
