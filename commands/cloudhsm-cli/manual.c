@@ -5,9 +5,10 @@
 
 static const char description[] =
     "cloudhsm-cli manages the users and keys in AWS CloudHSM clusters that localhsm simulates on "
-    "this machine. Its commands, options, and output follow the CloudHSM CLI in Client "
-    "SDK " SDK_VERSION ". A script should therefore pass or fail as it does on AWS. The wording of "
-    "most error messages is a guess, because AWS doesn't document them (see CAVEATS).\n\n"
+    "this machine. Its commands, options, and output follow the CloudHSM CLI in Client SDK "
+    SDK_VERSION ". "
+    "A script should therefore pass or fail as it does on AWS. The wording of most error messages "
+    "is a guess, because AWS doesn't document them (see CAVEATS).\n\n"
     "In single-command mode, the program runs one command, writes one JSON document to standard "
     "output, and exits. If the command requires a login, the program logs in with the credentials "
     "in CLOUDHSM_ROLE and CLOUDHSM_PIN. A single command never reads standard input. To run "
@@ -193,21 +194,22 @@ static const char client_sdk_3[] =
     "Mechanisms 0 to 4 are rsa-pkcs, 5 to 9 are rsa-pkcs-pss, and 15 to 19 are ecdsa.\n"
     "extractMaskedObject, insertMaskedObject, syncKey\tkey replicate";
 
-static const char examples[] = "Create a cluster and a crypto user:\n\n"
-			       "  localhsm up --admin-password Adm1n-pass\n"
-			       "  export CLOUDHSM_ROLE=admin CLOUDHSM_PIN=admin:Adm1n-pass\n"
-			       "  cloudhsm-cli user create --username alice --role crypto-user \\\n"
-			       "  --password Passw0rd\n\n"
-			       "Generate a key as that user:\n\n"
-			       "  export CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=alice:Passw0rd\n"
-			       "  cloudhsm-cli key generate-symmetric aes --label data \\\n"
-			       "  --key-length-bytes 32\n\n"
-			       "Run several commands with one login:\n\n"
-			       "  cloudhsm-cli interactive <<END\n"
-			       "  login --username alice --role crypto-user --password Passw0rd\n"
-			       "  key list --filter attr.label=data --verbose\n"
-			       "  key delete --filter attr.label=data\n"
-			       "  END";
+static const char examples[] =
+    "Create a cluster and a crypto user:\n\n"
+    "  localhsm up --admin-password Adm1n-pass\n"
+    "  export CLOUDHSM_ROLE=admin CLOUDHSM_PIN=admin:Adm1n-pass\n"
+    "  cloudhsm-cli user create --username alice --role crypto-user \\\n"
+    "  --password Passw0rd\n\n"
+    "Generate a key as that user:\n\n"
+    "  export CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=alice:Passw0rd\n"
+    "  cloudhsm-cli key generate-symmetric aes --label data \\\n"
+    "  --key-length-bytes 32\n\n"
+    "Run several commands with one login:\n\n"
+    "  cloudhsm-cli interactive <<END\n"
+    "  login --username alice --role crypto-user --password Passw0rd\n"
+    "  key list --filter attr.label=data --verbose\n"
+    "  key delete --filter attr.label=data\n"
+    "  END";
 
 static const char see_also[] =
     "cloudhsm_mgmt_util(1), configure-cli(1), key_mgmt_util(1), localhsm(1), localhsm-errors(7), "

@@ -19,7 +19,7 @@ static const struct mistake one_cluster_mistakes[] = {
     {"remove-cluster", "--cluster-id <CLUSTER ID>; this library supports only one cluster"},
 };
 
-#define ONE_CLUSTER                                                                                \
+#define ONE_CLUSTER \
 	.mistakes = one_cluster_mistakes, .n_mistakes = ARRAY_LENGTH(one_cluster_mistakes)
 
 static const struct manual_section manual[] = {
@@ -45,8 +45,7 @@ static const struct manual_section manual[] = {
 	"run/cloudhsm-cli.log\tThe default log file, which --log-file overrides. If logs are "
 	"rotated, a timestamp is appended to the name, as in cloudhsm-cli.log.2026-11-20. When a "
 	"log file reaches 16 MiB, localhsm appends .1 to its name and starts a new file. Only the "
-	"most recent .1 file is kept. This limit doesn't apply if the log file is a symbolic "
-	"link."},
+	"most recent .1 file is kept. This limit doesn't apply if the log file is a symbolic link."},
 };
 
 const struct program configure_cli = {
@@ -79,7 +78,7 @@ const struct program configure_cli = {
 	"etc/cloudhsm-cli.cfg\tThe configuration that the library uses if its own file doesn't "   \
 	"exist.\n"                                                                                 \
 	"run/cloudhsm-" program ".log\tThe library's default log file, which --log-file "          \
-	"overrides. If logs are rotated, a timestamp is appended to the name."
+	    "overrides. If logs are rotated, a timestamp is appended to the name."
 
 /* The members of struct program. */
 #define LIBRARY_PROGRAM(library, program, table, sections)                                         \
@@ -87,12 +86,12 @@ const struct program configure_cli = {
 	.notice = "This is localhsm " LOCALHSM_VERSION ", a simulation of AWS CloudHSM on this "   \
 		  "machine: no real HSM is reached",                                               \
 	.about = "Configure " library " on this client host", .commands = (table),                 \
-	.n_commands = ARRAY_LENGTH(table), .prepare = app_prepare, .record = app_record,           \
-	.describe_reader = describe_reader, .annotate = annotate_clusters, .manual = (sections),   \
-	.n_manual = ARRAY_LENGTH(sections)
+	.n_commands = ARRAY_LENGTH(table), .prepare = app_prepare, .record = app_record, .describe_reader = describe_reader,           \
+	.annotate = annotate_clusters,                                                             \
+	.manual = (sections), .n_manual = ARRAY_LENGTH(sections)
 
-static void describe_reader(const struct command_context *context, const struct args *args UNUSED,
-    struct hint_reader *reader)
+static void describe_reader(
+    const struct command_context *context, const struct args *args UNUSED, struct hint_reader *reader)
 {
 	const struct app *app = context->app;
 
@@ -124,16 +123,14 @@ static const struct command *const provider_commands[] = {&command_configure_ope
 static const struct manual_section provider_sections[] = {
     {"ENVIRONMENT", LIBRARY_ENVIRONMENT},
     {"FILES", LIBRARY_FILES(CONFIG_OPENSSL_PROVIDER)},
-    {"NOTES",
-	"On Debian 12, the system's openssl.cnf doesn't load providers. If your OpenSSL "
+    {"NOTES", "On Debian 12, the system's openssl.cnf doesn't load providers. If your OpenSSL "
 	"configuration includes that file, add 'providers = provider_sect' under [openssl_init]. "
 	"To check the result, run 'openssl list -providers'."},
 };
 
 const struct program configure_openssl_provider = {
     LIBRARY_PROGRAM(
-	"the OpenSSL provider", CONFIG_OPENSSL_PROVIDER, provider_commands, provider_sections),
-    ONE_CLUSTER};
+	"the OpenSSL provider", CONFIG_OPENSSL_PROVIDER, provider_commands, provider_sections), ONE_CLUSTER};
 
 static const struct command *const pkcs11_commands[] = {
     &command_configure_pkcs11, &command_add_cluster_pkcs11, &command_remove_cluster};
@@ -143,7 +140,7 @@ static const struct manual_section pkcs11_sections[] = {
     {"FILES",
 	LIBRARY_FILES(
 	    CONFIG_PKCS11) " When a PKCS #11 function fails, the library logs the cause and the "
-			   "return code."},
+		"return code."},
 };
 
 const struct program configure_pkcs11 = {
