@@ -39,7 +39,8 @@ man_pages += custom_target('man-permissions',
   install: true,
   install_dir: get_option('mandir') / 'man7')
 
-# Hand-written pages. They are copied to the build directory, where the checks look for all pages.
+# Hand-written pages. They are copied to the build directory, where the checks look for all pages. Each copy
+# gets the requests that turn off hyphenation.
 foreach page : [
   'localhsm-container.7',
   'localhsm-endpoint.7',
@@ -61,9 +62,9 @@ foreach page : [
   'localhsm-verification.7',
 ]
   man_pages += custom_target('man-' + page,
-    input: page,
+    input: ['whole-words.roff', page],
     output: page,
-    command: [find_program('cat'), '@INPUT@'],
+    command: [find_program('sed'), '/^[.]Os$/r @INPUT0@', '@INPUT1@'],
     capture: true,
     install: true,
     install_dir: get_option('mandir') / 'man' + page.split('.')[-1])

@@ -73,7 +73,7 @@ int main(void)
 	bytes_append_text(&page,
 	    ".Dd " MAN_DATE "\n"
 	    ".Dt LOCALHSM-ERRORS 7\n"
-	    ".Os\n"
+	    MAN_PROLOGUE_END
 	    ".Sh NAME\n"
 	    ".Nm localhsm-errors\n"
 	    ".Nd error messages of cloudhsm-cli, configure-cli, and localhsm\n"

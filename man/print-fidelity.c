@@ -81,7 +81,8 @@ int main(void)
 	int rc;
 
 	bytes_append_text(&page,
-	    ".Dd " MAN_DATE "\n.Dt LOCALHSM-FIDELITY 7\n.Os\n.Sh NAME\n.Nm localhsm-fidelity\n"
+	    ".Dd " MAN_DATE "\n.Dt LOCALHSM-FIDELITY 7\n" MAN_PROLOGUE_END
+	    ".Sh NAME\n.Nm localhsm-fidelity\n"
 	    ".Nd what strict mode rejects, and what localhsm guesses about AWS\n.Sh DESCRIPTION\n");
 	man_sentences("This page lists the requests that localhsm accepts but AWS rejects, and the "
 		      "guesses that localhsm makes about AWS. For error messages that might be "

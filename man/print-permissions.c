@@ -205,7 +205,7 @@ int main(void)
 
 	bytes_append_text(&page, ".Dd " MAN_DATE "\n"
 				 ".Dt LOCALHSM-PERMISSIONS 7\n"
-				 ".Os\n"
+				 MAN_PROLOGUE_END
 				 ".Sh NAME\n"
 				 ".Nm localhsm-permissions\n"
 				 ".Nd which HSM users can run each command\n"

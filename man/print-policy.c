@@ -188,7 +188,7 @@ int main(void)
 	bytes_append_text(&page,
 	    ".Dd " MAN_DATE "\n"
 	    ".Dt LOCALHSM-POLICY 7\n"
-	    ".Os\n"
+	    MAN_PROLOGUE_END
 	    ".Sh NAME\n"
 	    ".Nm localhsm-policy\n"
 	    ".Nd keys, mechanisms, and limits for each HSM type and cluster mode\n"

@@ -39,7 +39,7 @@ static void append_head(
 	bytes_append_format(out, ".Dd %s\n.Dt ", MAN_DATE);
 	for (size_t i = 0; i < name.len; i++)
 		bytes_append_char(out, (char)toupper(name.data[i]));
-	bytes_append_text(out, " 1\n.Os\n.Sh NAME\n.Nm ");
+	bytes_append_text(out, " 1\n" MAN_PROLOGUE_END ".Sh NAME\n.Nm ");
 	man_escape(bytes_text(&name), out);
 	bytes_append_text(out, "\n.Nd ");
 	man_argument(summary, out);

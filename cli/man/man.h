@@ -16,6 +16,9 @@ struct bytes;
 /* The date of every man page, in the format of mdoc's .Dd macro. */
 #define MAN_DATE "November 28, 2026"
 
+/* Ends a page's prologue, and turns off hyphenation as man/whole-words.roff does. */
+#define MAN_PROLOGUE_END ".Os\n.hlm 0\n.cflags 0 -\n"
+
 /*
  * Appends the man page of the command or group that 'path' names, or of the whole program if 'path'
  * is NULL. Returns 0, ERR_MEMORY, or ERR_USAGE if there is no such command.

@@ -24,7 +24,7 @@ START_TEST(of_a_command)
 
 	print("enter again", &page);
 	expect(&page,
-	    ".Dd " MAN_DATE "\n.Dt TOY-ENTER-AGAIN 1\n.Os\n.Sh NAME\n"
+	    ".Dd " MAN_DATE "\n.Dt TOY-ENTER-AGAIN 1\n" MAN_PROLOGUE_END ".Sh NAME\n"
 	    ".Nm toy\\-enter\\-again\n.Nd \"\\&Enter with a token\"\n"
 	    ".Sh SYNOPSIS\n.Nm \"\\&toy\"\n.Cm \"\\&enter\"\n.Fl \\-name Ar \"\\&NAME\"\n");
 	expect(&page, ".Cm \"\\&again\"\n.Fl \\-token");
