@@ -65,10 +65,9 @@ const struct command command_upgrade = {
 	"version. Afterward, older versions of localhsm can't open the estate, so you must update "
 	"the other hosts.\n\n"
 	"The upgrade is atomic, and other hosts wait until it finishes. You can't undo "
-	"it, so first save a snapshot with the old version. If an older version created "
-	"the database tables, the command also corrects two table settings. It changes "
-	"each table's owner to the owner of the PostgreSQL schema. It also sets the "
-	"REPLICA IDENTITY property, which PostgreSQL needs for logical replication.\n\n"
+	"it, so first save a snapshot with the old version. The command also makes the owner "
+	"of the PostgreSQL schema the owner of each table, and sets the REPLICA IDENTITY "
+	"property, which PostgreSQL needs for logical replication.\n\n"
 	"You don't need this command for a local estate, which is upgraded automatically when a "
 	"newer version opens it.",
     EXAMPLES({{"Upgrade the estate after installing a new version of localhsm", "upgrade"}}),
