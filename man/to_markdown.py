@@ -1,8 +1,11 @@
 #!/usr/bin/env python3
-"""Converts the hand-written man pages to Markdown, so that they can be read in the repository.
+"""Converts man pages to Markdown, so that they can be read in the repository.
 
-Each man/NAME.SECTION becomes docs/man/NAME.SECTION.md. mandoc parses the page, and this script converts mandoc's
-HTML. mandoc's own Markdown isn't used because it turns tagged lists into block quotes and has no links.
+Each hand-written man/NAME.SECTION becomes docs/man/NAME.SECTION.md. Given an up-to-date build directory, the script
+also converts the pages in BUILT_PAGES, and collects the usage of every cloudhsm-cli command on one page.
+
+mandoc parses each page, and this script converts mandoc's HTML. mandoc's own Markdown isn't used because it turns
+tagged lists into block quotes and has no links.
 """
 
 import argparse
@@ -17,6 +20,19 @@ from xml.etree.ElementTree import Element, fromstring
 
 ROOT = Path(__file__).resolve().parent.parent
 COMMAND = "python3 man/to_markdown.py"
+# The pages that the build generates, and the source of each one's content.
+BUILT_PAGES = {
+    "localhsm-errors.7": "include/base/errors.def",
+    "localhsm-permissions.7": "src/partition/rules/permission.c",
+}
+COMMANDS_INTRODUCTION = """\
+This page shows the usage of every `cloudhsm-cli` command. Options in brackets are optional, and you must specify one of
+the options in braces. For a description of each option, run the command with `--help`. Each command also has a man page
+with examples, such as `man cloudhsm-cli-key-list`.
+
+[localhsm-permissions(7)](localhsm-permissions.7.md) says who can run each command, and
+[localhsm-errors(7)](localhsm-errors.7.md) lists the errors."""
+USAGE_COLUMNS = 100
 BLOCK_TAGS = {"section", "h1", "h2", "p", "div", "pre", "dl", "ul", "ol", "table"}
 REFERENCE = re.compile(r"\b([a-z][\w-]*)\((\d)\)")
 # An underscore inside a word has no meaning in Markdown. GitHub reads "$" as the start of a formula.
@@ -116,7 +132,7 @@ class Converter:
         if element.tag == "pre":
             return ["```text\n" + "".join(element.itertext()).strip("\n") + "\n```"]
         if element.tag == "div" and [child.tag for child in element] == ["code"] and not element.text:
-            return ["```text\n" + " ".join("".join(element.itertext()).split()) + "\n```"]
+            return ["```text\n" + plain_text(element) + "\n```"]
         if element.tag in ("ul", "ol"):
             return [list_item("- " if element.tag == "ul" else "1. ", self.blocks(item)) for item in element]
         if element.tag == "dl":
@@ -140,44 +156,95 @@ def list_item(marker: str, blocks: list[str]) -> str:
     return marker + textwrap.indent("\n\n".join(blocks), " " * len(marker)).lstrip()
 
 
-def convert(page: str, source: str, pages: Collection[str]) -> str:
-    """Converts a page's mdoc source to Markdown. The header and footer are omitted because they name the host's OS."""
+def plain_text(element: Element) -> str:
+    return " ".join("".join(element.itertext()).split())
+
+
+def parse(source: str) -> tuple[str, list[Element]]:
+    """Returns an mdoc page's summary and sections. The header and footer are omitted, since they name the host's OS."""
     html = subprocess.run(["mandoc", "-T", "html", "-O", "fragment"], input=source, stdout=subprocess.PIPE,
                           check=True, encoding="utf-8").stdout
     name_section, *sections = fromstring(f"<body>{html}</body>").findall("div/section")
-    summary = " ".join("".join(name_section.findall(".//*[@class='Nd']")[0].itertext()).split())
+    return plain_text(name_section.findall(".//*[@class='Nd']")[0]), sections
+
+
+def built_notice(origin: str) -> str:
+    return f"<!-- Generated from {origin}. After a change there, build, and then run: {COMMAND} BUILD -->"
+
+
+def convert(page: str, source: str, pages: Collection[str]) -> str:
+    """Converts a page's mdoc source to Markdown."""
+    summary, sections = parse(source)
     converter = Converter(set(pages) - {page})
     name, _, number = page.rpartition(".")
-    blocks = [f"<!-- Generated from man/{page}. Edit that file, and then run: {COMMAND} -->",
-              f"# {name}({number})", f"{name} - {escape(summary)}"]
+    if page in BUILT_PAGES:
+        notice = built_notice(BUILT_PAGES[page])
+    else:
+        notice = f"<!-- Generated from man/{page}. Edit that file, and then run: {COMMAND} -->"
+    blocks = [notice, f"# {name}({number})", f"{name} - {escape(summary)}"]
     for section in sections:
         blocks += converter.blocks(section)
     return "\n\n".join(blocks) + "\n"
 
 
-def changes(root: Path) -> dict[Path, str | None]:
+def wrap_usage(usage: str) -> str:
+    """Breaks a command's usage into lines, but never between an option and its value."""
+    command, *options = re.split(r" (?=[-\[{])", usage)
+    lines = [command]
+    for option in options:
+        if len(f"{lines[-1]} {option}") <= USAGE_COLUMNS:
+            lines[-1] += f" {option}"
+        else:
+            lines.append(f"    {option}")
+    return "\n".join(lines)
+
+
+def command_reference(directory: Path) -> str:
+    """Collects the summary and usage from each command's man page, which the build generates from the command table."""
+    index = ["| Command | Summary |", "| --- | --- |"]
+    entries = []
+    for path in sorted(directory.glob("cloudhsm-cli-*.1"), key=lambda path: path.stem):
+        summary, sections = parse(path.read_text(encoding="utf-8"))
+        synopsis = sections[0].findall("table")[0]
+        name = " ".join(plain_text(words) for words in synopsis.findall(".//*[@class='Cm']"))
+        index.append(f"| [`{name}`](#{name.replace(' ', '-')}) | {escape(summary)} |")
+        entries += [f"## {name}", escape(summary), f"```text\n{wrap_usage(plain_text(synopsis))}\n```"]
+    head = [built_notice("commands/cloudhsm-cli"), "# cloudhsm-cli commands", COMMANDS_INTRODUCTION, "\n".join(index)]
+    return "\n\n".join(head + entries) + "\n"
+
+
+def changes(root: Path, build: Path | None) -> dict[Path, str | None]:
     """Returns the new content of each file that is out of date, or None if its man page no longer exists."""
-    sources = {path.name: path.read_text(encoding="utf-8") for path in root.glob("man/*.[57]")}
-    found: dict[Path, str | None] = {path: None for path in root.glob("docs/man/*.[57].md") if path.stem not in sources}
-    for page, source in sorted(sources.items()):
-        path = root / "docs" / "man" / f"{page}.md"
+    directory = root / "docs" / "man"
+    sources = sorted(root.glob("man/*.[57]"))
+    pages = {source.name for source in sources} | set(BUILT_PAGES)
+    wanted: dict[Path, str | None] = {path: None for path in directory.glob("*.[57].md") if path.stem not in pages}
+    if build:
+        sources += [build / "man" / page for page in BUILT_PAGES]
+        wanted[directory / "cloudhsm-cli-commands.md"] = command_reference(build / "man" / "man1")
+    for source in sources:
         try:
-            text = convert(page, source, sources)
+            wanted[directory / f"{source.name}.md"] = convert(source.name, source.read_text(encoding="utf-8"), pages)
         except UnsupportedMarkup as error:
-            raise SystemExit(f"man/{page}: {error}.") from error
-        if not path.exists() or path.read_text(encoding="utf-8") != text:
-            found[path] = text
-    return found
+            raise SystemExit(f"{source}: {error}.") from error
+    return {path: text for path, text in wanted.items()
+            if not path.exists() or path.read_text(encoding="utf-8") != text}
 
 
 def main(arguments: list[str], root: Path = ROOT) -> int:
-    parser = argparse.ArgumentParser(description="Converts the hand-written man pages to Markdown in docs/man.")
+    parser = argparse.ArgumentParser(description="Converts man pages to Markdown in docs/man.")
     parser.add_argument("--check", action="store_true", help="change nothing, and fail if a file is out of date")
-    check = parser.parse_args(arguments).check
-    outdated = changes(root)
+    parser.add_argument("build", metavar="BUILD", nargs="?", type=Path,
+                        help="an up-to-date build directory; without it, only the hand-written pages are converted")
+    options = parser.parse_args(arguments)
+    check, build = options.check, options.build
+    if build and not all((build / "man" / name).exists() for name in ["man1", *BUILT_PAGES]):
+        parser.error(f"the man pages are missing from {build}. To build them, run: meson compile -C {build}")
+    command = f"{COMMAND} {build}" if build else COMMAND
+    outdated = changes(root, build)
     for path, text in outdated.items():
         if check:
-            print(f"{path.relative_to(root)} is out of date. To regenerate it, run: {COMMAND}")
+            print(f"{path.relative_to(root)} is out of date. To regenerate it, run: {command}")
         elif text is None:
             path.unlink()
         else:
