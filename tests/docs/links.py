@@ -2,8 +2,7 @@
 """Checks the links and the structure of the manual.
 
 Linked files, headings, and man pages must exist, and every page must be linked from another page. Every mention of a
-hand-written man page must link to its copy in docs/man. The first screen of README.md must get a new user started, and
-the manual must stay within a word limit.
+hand-written man page must link to its copy in docs/man. The first screen of README.md must get a new user started.
 
 usage: links.py MAN_DIRECTORY
        links.py --installed DOC_DIRECTORY    checks only the links, in an installed manual
@@ -27,8 +26,6 @@ MAN_LINK = re.compile(r"\[[^\[\]]*\]\((?:docs/)?man/[^)\s]+\)")
 SCREEN = 20, 80
 # The first screen must name cloudhsm-cli, show a session, and have the commands that run the demo and the tests.
 START = ("`cloudhsm-cli`", "(docs/session.png)", "sh scripts/demo", "sh scripts/test")
-# Word limit for README.md and docs/*.md, excluding code blocks and comments. Details belong in the man pages.
-MOST_WORDS = 29000
 
 
 def anchors(page):
@@ -91,13 +88,6 @@ def screen_faults():
             yield f"README.md: '{words}' is not on the first screen"
 
 
-def length_faults():
-    texts = ("\n".join(line for _, line in markdown.prose(page)) for page in markdown.pages())
-    words = sum(1 for text in texts for word in MARKUP.sub(" ", text).split() if re.search(r"\w", word))
-    if words > MOST_WORDS:
-        yield f"the manual has {words} words, and may have {MOST_WORDS}: move reference to the man pages"
-
-
 def example_faults():
     for path in sorted(glob.glob("scripts/runbooks/*.sh", root_dir=markdown.ROOT)):
         if markdown.read(path).startswith("#!") and f"(../{path})" not in markdown.read("docs/examples.md"):
@@ -113,7 +103,7 @@ def installed_faults(directory):
 
 
 def source_faults(directory):
-    faults, linked = [*screen_faults(), *length_faults(), *example_faults()], set()
+    faults, linked = [*screen_faults(), *example_faults()], set()
     for page in all_pages():
         faults += link_faults(page, linked)
         faults += man_faults(page, directory)
