@@ -216,3 +216,5 @@ if $keep; then
 	trap - EXIT
 	explain_kept_clusters
 fi
+
+report_success

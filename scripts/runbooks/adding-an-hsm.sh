@@ -62,3 +62,5 @@ note 'Now that every HSM has the user, AWS can synchronize the keys that the use
 advance_clock 10m
 expect_equal 'Coverage of the key that user "late" owns' full "$(as crypto-user late cloudhsm-cli key list \
 	--verbose | jq -r '.data.matched_keys[0]["key-info"]["cluster-coverage"]')"
+
+report_success

@@ -73,3 +73,5 @@ expect_equal 'State of the recovered backup' READY \
 run api delete-backup --backup-id "$keep" --query Backup.BackupState
 run localhsm clock advance --by 7d >/dev/null
 expect_error 'does not exist' localhsm cloudhsmv2 restore-backup --backup-id "$keep"
+
+report_success

@@ -122,3 +122,5 @@ expect_equal 'The blue cluster still has a usable backup' true "$(localhsm cloud
 	--filters "clusterIds=$blue,states=READY" | jq '.Backups | length > 0')"
 expect_equal 'Keys in the green cluster' 'example-aes-1 example-aes-2 example-aes-3' \
 	"$(key_labels "$green" crypto_user)"
+
+report_success

@@ -64,3 +64,5 @@ expect_equal 'Verification of the old CA certificate' 'old.crt: OK' "$(openssl v
 openssl x509 -in old.crt -noout -pubkey >kept.pub
 expect_equal 'Verification of the old signature' 'Verified OK' \
 	"$(openssl dgst -sha256 -verify kept.pub -signature SIGN.BIN release)"
+
+report_success

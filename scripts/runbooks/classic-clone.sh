@@ -95,3 +95,5 @@ step 'Make the second HSM unreachable too, and check that the new HSM serves bot
 disconnect_hsm "$second"
 expect_equal 'Private key in the original group' "$key" "$(key_in live)"
 expect_equal 'Private key in the cloned group' "$key" "$(key_in copy)"
+
+report_success

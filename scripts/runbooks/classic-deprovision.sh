@@ -54,3 +54,5 @@ for hsm in "$first" "$second"; do
 	expect_equal 'HSM status' TERMINATED "$(describe_hsm "$hsm" Status)"
 done
 expect_equal 'Number of remaining HSMs' 0 "$(localhsm cloudhsm list-hsms --query 'length(HsmList)')"
+
+report_success

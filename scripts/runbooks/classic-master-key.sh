@@ -54,3 +54,5 @@ done
 step 'Destroy the old master key'
 menu 22 "$old_master" >/dev/null
 expect_error CKR_KEY_HANDLE_INVALID menu 41 21 orders.key "$old_master"
+
+report_success

@@ -53,3 +53,5 @@ expect_equal 'Decrypted by the appliance' "$(cat receipt)" "$(cat DECRYPT.TXT)"
 step 'Confirm that the appliance does not export private keys, even if they are extractable'
 signing=$(new_key 45 15 2 1 1 1 0 1 0 0 1 1)
 expect_error CKR_KEY_NOT_WRAPPABLE menu 60 26 0 "$wrapping" "$signing"
+
+report_success

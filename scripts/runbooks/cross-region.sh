@@ -62,3 +62,5 @@ run as_on_both crypto-user crypto_user cloudhsm-cli key replicate --filter attr.
 expect_equal 'Keys in the clone' 'wallet wallet-2' "$(key_labels "$clone" crypto_user)"
 expect_equal 'The clusters have the same users and keys' true "$(localhsm compare --source-cluster-id "$home" \
 	--destination-cluster-id "$clone" | jq .data.equal)"
+
+report_success

@@ -70,3 +70,5 @@ step 'As the custodian, stop sharing the master key'
 custodian key unshare --filter attr.label=master --username application --role crypto-user |
 	jq -r .data.message >&2
 expect_equal 'Keys that the application can see' 'mine signing signing' "$(key_labels "$cluster" application)"
+
+report_success

@@ -94,3 +94,5 @@ expect_equal 'Cluster state' ACTIVE "$(state_of "$cluster")"
 expect_error 'more than 24 hours ago' localhsm cloudhsmv2 modify-cluster --cluster-id "$cluster" \
 	--hsm-type hsm1.medium
 expect_equal 'HSM types' 'hsm2m.medium	hsm2m.medium' "$(hsm_types)"
+
+report_success

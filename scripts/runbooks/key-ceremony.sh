@@ -146,3 +146,5 @@ record 'The command "localhsm check" reported no critical findings'
 (cd "$evidence" && find . -type f | sort | xargs sha256sum) >SHA256SUMS
 cp SHA256SUMS "$evidence"
 note "The record of the ceremony is in the folder $evidence."
+
+report_success

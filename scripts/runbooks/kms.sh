@@ -84,3 +84,5 @@ wait_for 'State of the KMS key' PendingDeletion \
 	localhsm kms describe-key --key-id "$ec" --query KeyMetadata.KeyState --output text
 expect_error 'is pending deletion.' localhsm kms sign --key-id "$ec" --message fileb://msg_base64.txt \
 	--signing-algorithm ECDSA_SHA_256
+
+report_success

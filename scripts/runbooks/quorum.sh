@@ -52,3 +52,5 @@ expect_equal 'Number of users named dave' 0 \
 step 'Check that the audit log of each HSM records the new user'
 expect_equal 'Number of audit log events about carol' 2 "$(run localhsm audit-log --cluster-id "$cluster" |
 	jq -r '.data.events[].message' | grep -c '^User Name : carol$')"
+
+report_success

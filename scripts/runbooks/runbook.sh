@@ -82,6 +82,11 @@ fail() {
 	exit 1
 }
 
+# Prints an example's last line. A failed check exits, so an example that gets this far has passed.
+report_success() {
+	printf '\nThe example %s passed.\n' "${0##*/}" >&2
+}
+
 # expect_equal DESCRIPTION EXPECTED ACTUAL: prints the value if it is the expected one, and exits with an error
 # otherwise.
 expect_equal() {

@@ -38,3 +38,5 @@ escrow=$(kmu custodian genSymKey -t 31 -s 32 -l escrow -nex | handle)
 kmu custodian wrapKey -k "$master" -w "$escrow" -m 4 -out master.wrapped >&2
 cmu CU custodian "shareKey $master 4 0" y | grep 'shareKey success' >&2
 expect_error 0xa8 kmu application findSingleKey -k "$master"
+
+report_success

@@ -51,3 +51,5 @@ expect_error RET_MXN_AUTH_FAILED cmu CO officer2 'createUser CU user1 Passw0rd!'
 cmu CO officer1 'createUser CU user1 Passw0rd!' y >/dev/null
 expect_equal 'Number of HSMs that have user1' 2 "$(cmu CO officer1 listUsers | grep -c user1)"
 expect_error RET_MXN_AUTH_FAILED cmu CO officer1 'deleteUser CU user1' I I
+
+report_success

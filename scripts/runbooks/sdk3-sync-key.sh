@@ -44,3 +44,5 @@ step 'Decrypt the record in the clone'
 run configure -a "$address" >&2
 kmu billing aesWrapUnwrap -m 0 -f record.wrapped -w "$key" -out record.plain >/dev/null
 expect_equal 'Decrypted record' 'a customer record' "$(cat record.plain)"
+
+report_success

@@ -36,3 +36,5 @@ kmu alice getAttribute -o "$(handle <key.txt)" -a 371 -out kcv.txt >/dev/null
 expect_equal 'KCV reported by key_mgmt_util' "$expected" "$(tail -n 1 kcv.txt)"
 expect_equal 'KCV reported by cloudhsm-cli' "$expected" "$(as crypto-user alice cloudhsm-cli key list --verbose \
 	--filter attr.label=unwrapped_aes | jq -r '.data.matched_keys[0].attributes["check-value"]')"
+
+report_success

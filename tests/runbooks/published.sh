@@ -28,5 +28,6 @@ if [ -n "${LOCALHSM_TEST_SANITIZER:-}" ] && tool=$(command -v pkcs11-tool); then
 fi
 unset HOME
 bash "$(dirname -- "$0")/../../scripts/runbooks/$1.sh" "${@:2}" 2>&1 | tee "$prefix/output"
+[ "$(tail -n 1 "$prefix/output")" = "The example $1.sh passed." ]
 # Only adding-an-hsm.sh demonstrates warnings.
 [ "$1" = adding-an-hsm ] || ! grep -i '^warning' "$prefix/output"
