@@ -11,6 +11,7 @@ foreach file : [
   'include/base/errors.def',
   'include/pkcs11/cloudhsm_pkcs11_vendor_defs.h',
   'tests/README.md',
+  'tests/aws/different.txt',
   'tests/aws/terraform-backup.tf',
   'tests/aws/terraform-caller.tf',
   'tests/aws/terraform-network.tf',

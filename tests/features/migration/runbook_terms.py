@@ -379,11 +379,12 @@ class GuideTest(lab.LabTest):
         guide = (ROOT / "docs" / "migrating.md").read_text().partition("## Step 5")[0]
         guide = guide.replace("/usr/share/localhsm/collect", str(ROOT / "scripts" / "collect"))
         guide = guide.replace("/usr/share/localhsm", str(ROOT / "share"))
-        setup, steps = re.search("(?s)```sh\n(.*?)```", guide)[1], "\n".join(re.findall(r"(?m)^\$ (.*)", guide))
+        setup = "".join(re.findall("(?s)```sh\n(.*?)```", guide))
+        steps = "\n".join(re.findall(r"(?m)^[$>] (.*)", guide))
         steps += '\nlocalhsm verify --plan move/plan.json --inventory "$(ls -d move/lists-* | tail -n 1)"\n'
         first_steps = steps.replace("--runbook move", "--runbook move --filter attr.label=orders")
-        result = lab.Estate(self.lab, "reader").run("bash", "-ec", f"set -o pipefail\n{setup}{first_steps}{steps}",
-                                                    env={"LOCALHSM_CLIENT": None}, timeout=3600, check=True)
+        script = f"set -o pipefail\nexport TMPDIR=$PWD\n{setup}{first_steps}{steps}"
+        result = lab.Estate(self.lab, "reader").run("bash", "-ec", script, timeout=3600, check=True)
         self.assertEqual(re.findall(r"Migration complete.\n(\d) of 4", result.stdout), ["1", "1", "3", "3"])
 
 
