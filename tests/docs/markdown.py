@@ -11,10 +11,12 @@ Any other block, and any block that a test can't run, must follow a comment that
 
   <!-- not run: REASON -->
 
-Setup, cleanup, and assertions that only the test needs go into a comment, which runs like an sh block. The visible
-commands must work without it.
+A command that only the test needs goes into a comment, which runs like an sh block. It may assert a result, or stand in
+for a terminal or a server. It may not clean up, because the reader doesn't run it.
 
   <!-- test: COMMAND -->
+
+A guide's first sh or console block that runs must be OPENING, which docs/concepts.md explains.
 
 In the README, the tests also run each inline code span after the first block that is a command with arguments.
 """
@@ -27,6 +29,9 @@ FENCE = re.compile(r"^( *)```(\w*)$")
 NOT_RUN = re.compile(r"^<!-- not run: (\S.*) -->$")
 HIDDEN = re.compile(r"^<!-- test: (\S.*) -->$")
 COMMAND = re.compile(r"(\w+=\S+ )*(localhsm|cloudhsm-cli|configure-\S+) ")
+OPENING = r"""cd "$(mktemp -d -t localhsm-guide.XXXXXX)"
+unset HSM_USER HSM_PASSWORD $(env | grep -Eo '^(LOCALHSM|CLOUDHSM|DESTINATION_CLOUDHSM)_\w+')
+export LOCALHSM_HOME=$PWD/estate LOCALHSM_CLIENT=$PWD/client"""
 
 
 class Block:
@@ -34,7 +39,7 @@ class Block:
 
     def __init__(self, page, number, language, not_run):
         self.page, self.place, self.language, self.not_run = page, f"{page}:{number}", language, not_run
-        self.number, self.lines = number, []
+        self.number, self.lines, self.is_hidden = number, [], False
 
     @classmethod
     def of(cls, page, place, language, text):
@@ -88,6 +93,7 @@ def blocks(page):
                 block.lines.append(line.removeprefix(indent))
         elif hidden := HIDDEN.match(line.strip()):
             found.append(Block.of(page, number, "sh", hidden[1]))
+            found[-1].is_hidden = True
         elif fence:
             mark = NOT_RUN.match(before.strip())
             indent = fence[1]

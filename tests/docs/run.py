@@ -3,21 +3,28 @@
 
 usage: run.py PAGE BLOCKS_NOT_RUN [SHELL]
 
-The session imitates a reader who has just installed the package. It has the programs in its PATH, an empty home
-directory, and an empty working directory outside the checkout. SHELL defaults to bash, and the test is skipped if that
-shell isn't installed. BLOCKS_NOT_RUN is the expected number of blocks marked "not run" (see markdown.py).
+The session imitates a reader who has just installed the package. It belongs to an ordinary user, even if root starts
+the test, and has the programs in its PATH, an empty home directory, and an empty working directory. SHELL defaults to
+bash, and the test is skipped if that shell isn't installed. BLOCKS_NOT_RUN is the expected number of blocks marked
+"not run" (see markdown.py).
+
+bash is interactive, and reads the commands from its standard input. As with pasted text, history expansion applies, and
+a command that reads its standard input consumes the lines that follow. The session has no terminal.
 """
 
 import collections
 import os
+import pathlib
 import re
 import shutil
+import stat
 import subprocess
 import sys
 import tempfile
 
 import lab
 import markdown
+import postgres
 import sanitizers
 import unavailable
 
@@ -31,21 +38,18 @@ COMMENT = re.compile(r"(?m)(?:^|\s)#(?:\s|$)")
 JAR_OF_THE_PAGE = "/opt/cloudhsm/java/cloudhsm-jce-5.18.1.jar"
 HOME_OF_THE_PAGE = "/home/you"
 LIBRARY_VARIABLES = ("LOCALHSM_TEST_PKCS11", "LOCALHSM_TEST_ENGINE", "LOCALHSM_TEST_PROVIDER")
-# Matches the installed paths of scripts and examples, which the test replaces with paths in the source tree.
-SHARED_FILE = re.compile(r"/usr/share/localhsm/([\w.-]+)")
-# These pages reach the AWS CLI only through the runbook or 'collect', which call it many times. Each call takes most of
-# a second, and docs/runbook.md tests both scripts with it, so these pages use the substitute that 'localhsm run'
-# supplies on a host without the AWS CLI. With LOCALHSM_TEST_FULL_SIZE=1, they use the AWS CLI too.
-WITHOUT_AWS_CLI = {"README.md", "docs/check.md", "docs/migrating.md", "docs/twin.md", "docs/verify.md"}
-
-
-def in_the_tree(match):
-    return os.path.join(markdown.ROOT, "share" if match[1].endswith(".json") else "scripts", match[1])
+SHARE_OF_THE_PAGE = "/usr/share/localhsm"
+# An interactive bash reports some errors, such as a failed history expansion, without a nonzero exit status.
+SHELL_ERROR = re.compile(r"(?m)^bash: .*")
+# Each call of the AWS CLI takes most of a second, so only sessions that include one of these pages use it. The others
+# use the substitute that 'localhsm run' supplies on a host without the AWS CLI, unless LOCALHSM_TEST_FULL_SIZE is 1.
+WITH_AWS_CLI = {"docs/aws.md", "docs/parity.md", "docs/runbook.md", "docs/scripts.md"}
 
 
 def script(blocks):
     """Returns a shell script that runs the page's commands, and prints each one's number and exit status after it."""
     lines = [f"ended() {{ status_of_it=$?; printf '\\n{END}%s %s\\n' \"$1\" $status_of_it; return $status_of_it; }}"]
+    lines.append("ended startup")
     for number, block in enumerate(blocks):
         if block.language == "sh":
             typed = block.lines
@@ -58,6 +62,29 @@ def script(blocks):
     return "\n".join(lines) + "\n"
 
 
+def install_file(source, target):
+    """Copies a file so that every user can run it. A link wouldn't do, because the reader may have no access to it."""
+    os.makedirs(os.path.dirname(target), exist_ok=True)
+    shutil.copyfile(source, target)
+    os.chmod(target, 0o755)
+
+
+def install(top, substitutes_aws):
+    """Copies the programs, libraries, and examples to 'top', where they find each other as in an installation."""
+    root = pathlib.Path(markdown.ROOT)
+    programs = [*lab.built("LOCALHSM_TEST_PROGRAMS", "{}"), unavailable.NEED_PACKAGE]
+    if substitutes_aws:
+        programs.append(root / "tests/lib/bin/aws")
+    folders = {"bin": programs, "lib": map(os.environ.get, LIBRARY_VARIABLES),
+               "java": [os.environ.get("LOCALHSM_TEST_JAR")]}
+    for folder, files in folders.items():
+        for file in filter(None, files):
+            install_file(file, top / folder / os.path.basename(file))
+    for folder in root / "scripts", root / "share":
+        for file in filter(os.path.isfile, folder.rglob("*")):
+            install_file(file, top / "share/localhsm" / file.relative_to(folder))
+
+
 def openssl_directories(top):
     """Returns environment variables that let OpenSSL find both its own modules and ours, as after installation."""
     variables = {}
@@ -66,44 +93,66 @@ def openssl_directories(top):
         if ours in os.environ:
             system = subprocess.check_output(["openssl", "info", option], text=True).strip()
             variables[variable] = shutil.copytree(system, os.path.join(top, variable))
-            shutil.copy(os.environ[ours], os.path.join(variables[variable], "cloudhsm.so"))
+            install_file(os.environ[ours], os.path.join(variables[variable], "cloudhsm.so"))
     return variables
+
+
+def public_temporary_directory():
+    """Returns a directory for temporary files that the reader can reach, even if root's TMPDIR is private."""
+    directory = pathlib.Path(tempfile.gettempdir()).resolve()
+    is_public = all(path.stat().st_mode & stat.S_IXOTH for path in (directory, *directory.parents))
+    return directory if is_public or os.geteuid() != 0 else "/tmp"
+
+
+def create_reader(top):
+    """Creates the reader's directories, and returns a command prefix that runs a program as an ordinary user."""
+    prefix = []
+    for name in "home", "work", "tmp", "crypto":
+        (top / name).mkdir()
+        # A sanitizer reads its suppressions from the checkout, to which another user may have no access.
+        if not sanitizers.RUNTIME:
+            prefix = postgres.give_away(top / name)
+    return prefix
+
+
+def readers_environment(top):
+    environment = sanitizers.inherited() | unavailable.inherited() | openssl_directories(top)
+    environment |= {"PATH": f"{top}/bin:{os.environ['PATH']}", "HOME": f"{top}/home", "TMPDIR": f"{top}/tmp",
+                    "LC_ALL": "C.UTF-8", "PS1": "", "PS2": ""}
+    # The reader may be unable to write to the other tests' cache of primes, or to the counters of a coverage build.
+    if environment.get("LOCALHSM_TEST_CRYPTO"):
+        environment["LOCALHSM_TEST_CRYPTO"] = f"{top}/crypto"
+    environment["GCOV_ERROR_FILE"] = os.devnull
+    return environment
+
+
+def adapt(text, top):
+    """Points a script at the installation in 'top', and restores the cache of primes after each guide's opening."""
+    text = text.replace(JAR_OF_THE_PAGE, f"{top}/java/{os.path.basename(JAR_OF_THE_PAGE)}")
+    text = text.replace(SHARE_OF_THE_PAGE, f"{top}/share/localhsm")
+    if os.environ.get("LOCALHSM_TEST_CRYPTO"):
+        text = text.replace(markdown.OPENING, f"{markdown.OPENING} LOCALHSM_TEST_CRYPTO={top}/crypto")
+    return text
 
 
 def run(shell, text, substitutes_aws=False):
     """Runs the script 'text'. Returns a dict from command number to (exit status, output), and any later output."""
+    os.umask(0o022)
     # Ignore cleanup errors, because a process that the page started may still be writing to the directory.
-    with tempfile.TemporaryDirectory(prefix="localhsm-page-", ignore_cleanup_errors=True) as top:
-        top = os.path.realpath(top)
-        programs, home, work, scratch = (os.path.join(top, name) for name in ("bin", "home", "work", "tmp"))
-        for folder in (programs, home, work, scratch):
-            os.mkdir(folder)
-        for program in lab.built("LOCALHSM_TEST_PROGRAMS", "{}"):
-            shutil.copy2(program, programs)
-        shutil.copy2(unavailable.NEED_PACKAGE, programs)
-        if substitutes_aws:
-            shutil.copy2(os.path.join(markdown.ROOT, "tests", "lib", "bin", "aws"), programs)
-        # `localhsm run` looks for the libraries next to the programs, as in an installation.
-        os.mkdir(os.path.join(top, "lib"))
-        for library in filter(None, map(os.environ.get, LIBRARY_VARIABLES)):
-            os.symlink(library, os.path.join(top, "lib", os.path.basename(library)))
-        if "LOCALHSM_TEST_JAR" in os.environ:
-            os.symlink(os.path.dirname(os.environ["LOCALHSM_TEST_JAR"]), os.path.join(top, "java"))
-        text = text.replace(JAR_OF_THE_PAGE, os.environ.get("LOCALHSM_TEST_JAR", JAR_OF_THE_PAGE))
-        text = SHARED_FILE.sub(in_the_tree, text)
-        typed = os.path.join(top, "typed")
-        with open(typed, "w", encoding="utf-8") as file:
-            file.write(text)
-        environment = sanitizers.inherited() | unavailable.inherited()
-        environment |= {"PATH": f"{programs}:{os.environ['PATH']}", "LC_ALL": "C.UTF-8"}
-        environment |= {"HOME": home, "TMPDIR": scratch}
-        environment |= openssl_directories(top)
+    with tempfile.TemporaryDirectory(prefix="localhsm-page-", dir=public_temporary_directory(),
+                                     ignore_cleanup_errors=True) as name:
+        top = pathlib.Path(name).resolve()
+        top.chmod(0o755)
+        install(top, substitutes_aws)
+        typed = top / "typed"
+        typed.write_text(adapt(text, top), encoding="utf-8")
+        options, source = (["--norc", "--noediting", "-i"], typed) if shell == "bash" else ([typed], os.devnull)
         # Capture the output in a file. If a failed page left a server running, the server would keep a pipe open.
-        with tempfile.TemporaryFile("a+b") as output:
-            subprocess.run([shell, typed], cwd=work, env=environment, stdin=subprocess.DEVNULL, stdout=output,
-                           stderr=subprocess.STDOUT, check=False)
+        with open(source, "rb") as commands, tempfile.TemporaryFile("a+b") as output:
+            subprocess.run([*create_reader(top), shell, *options], cwd=top / "work", env=readers_environment(top),
+                           stdin=commands, stdout=output, stderr=subprocess.STDOUT, start_new_session=True, check=False)
             output.seek(0)
-            printed = output.read().decode().replace(home, HOME_OF_THE_PAGE)
+            printed = output.read().decode().replace(f"{top}/home", HOME_OF_THE_PAGE)
     return split_output(printed)
 
 
@@ -168,6 +217,7 @@ def faults_of(blocks, found, rest):
             if str(number) not in found:
                 yield f"{block.place}: a command failed:\n{rest}"
                 return
+            yield from (f"{block.place}: {error}" for error in SHELL_ERROR.findall(found[str(number)][1]))
             continue
         for place, (command, shown) in enumerate(block.commands):
             name = f"{number}.{place}"
@@ -175,6 +225,7 @@ def faults_of(blocks, found, rest):
                 yield f"{block.place}: the session ended in: {command}\n{rest}"
                 return
             status, printed = found[name]
+            yield from (f"{block.place}: {error}" for error in SHELL_ERROR.findall(printed) if error not in shown)
             line = names[block.page].differ(shown, printed.split("\n") if printed else [])
             if line is not None:
                 yield f"{block.place}: $ {command}\nshown and not printed:\n{line}\nprinted:\n{printed}\n"
@@ -192,6 +243,8 @@ def markup_faults(page, not_run):
               for block in to_run if block.language not in ("sh", "console")]
     faults += [f"{block.place}: a comment, which an interactive zsh takes for words of the command"
                for block in to_run if not block.is_file and COMMENT.search("\n".join(block.lines))]
+    faults += [f"{block.place}: a tab, which starts completion when it is pasted"
+               for block in to_run if not block.is_file and "\t" in script([block])]
     left = len(markdown.blocks(page)) - len(to_run)
     if left != int(not_run):
         faults.append(f"{page}: {left} blocks are marked as not run, and tests/docs/meson.build says {not_run}")
@@ -204,7 +257,8 @@ def check(shell, blocks, faults, prologue=""):
         print(f"{shell} is not installed")
         return SKIPPED
     if not faults and blocks:
-        substitutes_aws = blocks[-1].page in WITHOUT_AWS_CLI and os.environ.get("LOCALHSM_TEST_FULL_SIZE") != "1"
+        is_full_size = os.environ.get("LOCALHSM_TEST_FULL_SIZE") == "1"
+        substitutes_aws = not is_full_size and WITH_AWS_CLI.isdisjoint(block.page for block in blocks)
         faults = list(faults_of(blocks, *run(shell, prologue + script(blocks), substitutes_aws)))
     for fault in faults:
         print(fault)

@@ -38,7 +38,7 @@ def main(page, not_run):
             return text
 
         run.script = script_for_this_server
-        return chain.main("bash", page, not_run, PROLOGUE)
+        return chain.main([page, not_run], PROLOGUE)
 
 
 if __name__ == "__main__":
