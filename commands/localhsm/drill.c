@@ -145,7 +145,7 @@ static const struct option_spec options[] = {
 	.flags = OPTION_NOT_EMPTY,
 	.help = "Run only the specified trial, and show the command's output. To run several "
 		"trials, separate their names with commas. With --request, the trials are the "
-		"scenarios"},
+		"scenarios, and the text report shows only the last lines of the service's log"},
     [OPT_FAIL_ON] = {.name = "fail-on",
 	CHOICES(verdicts),
 	.metavar = "VERDICT",

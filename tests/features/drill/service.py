@@ -38,6 +38,10 @@ class ServiceTest(ServiceCase):
         self.assertEqual(["no-recovery"], self.causes())
         self.assertIn("CKR_KEY_HANDLE_INVALID", trials["idle-outage"]["errors"])
 
+    def test_only_option_shows_the_last_lines_of_the_log(self):
+        result = self.run_service("verbose", "--only", "load", "--output", "text")
+        self.assertEqual(8, result.stdout.count("| Received request"), result)
+
     def test_request_that_uses_the_hsm_only_by_itself_is_an_error(self):
         result = self.run_service("", "--fail-on", "never", "--requests", "2", request=(
             "test -S socket && "

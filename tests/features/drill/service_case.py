@@ -53,6 +53,8 @@ errors = []
 for count in range(1, 10 ** 6):
     with server.accept()[0] as caller:
         caller.recv(1000)
+        if "verbose" in bugs:
+            print("Received request", count, flush=True)
         may_connect = "logs-in-once" not in bugs and (has_started or "no-second-start" not in bugs)
         is_working = (is_working or may_connect and attempt(connect)) and attempt(encrypt)
         if "exits" in bugs and not is_working:

@@ -72,7 +72,8 @@ class KnownFaultsTest(DrillCase):
             "doubled": [f"key-generate:1:{fault}" for fault in ("refuses", "lost-answer", "killed")],
             "exit-status": [f"{kind}:1:throttled+CLI_EXIT_STATUS" for kind in ("key-generate", "login")]})
         self.assertEqual([finding["depends-on-guess"] for finding in findings], [False, True])
-        self.assertEqual([len(finding["example"].splitlines()) for finding in findings], [2, 2])
+        for finding in findings:
+            self.estate.run("sh", "-nc", finding["example"], check=True)
 
     def test_alternatives_that_aws_documentation_rules_out_are_not_tried(self):
         self.estate.write("import.sh", """set -e
@@ -262,6 +263,23 @@ class KnownFaultsTest(DrillCase):
         self.assertEqual([trials[f"user-create:1:{fault}"]["verdict"] for fault in ("refuses", "throttled")],
                          ["recovered", "recovered"])
         self.assertVerdicts(self.drill(f"carol; {IS_FULL} | grep -q true", "--fail-on", "stuck"), {})
+
+    def test_advice_repairs_a_script_that_skips_a_half_created_user(self):
+        create = "set -e; cloudhsm-cli user list | grep carol || carol\n"
+        share = "alice key share --filter attr.label=data --username carol --role crypto-user"
+        name = "user-create:1:unreachable"
+        data = self.run_drill(create + share, "--only", name).data
+        finding, = data["findings"]
+        self.assertEqual((data["trials"][0]["verdict"], finding["cause"]), ("stuck", "coverage"))
+        repair = "name=carol; repeat_change() { carol; }\n" + finding["example"]
+        self.assertEqual(self.trial(create + repair + share, name)["verdict"], "same")
+
+    def test_half_deleted_user_is_reported_and_needs_no_saved_password(self):
+        self.estate.make_users("bob")
+        script = """admin user change-password --username bob --role crypto-user --password $(openssl rand -hex 8)
+            admin user delete --username bob --role crypto-user"""
+        found, = self.trial(script, "user-delete:1:lost-write", status=1)["differences"]
+        self.assertEqual(found["detail"], "was left behind on 1 of 3 HSMs")
 
     def test_only_option_reproduces_a_finding_reliably(self):
         # The wrap command succeeds only on the HSM that missed the attribute change.

@@ -146,6 +146,17 @@ static bool check_admins(struct password_check *c, const struct drill_login *log
 	return false;
 }
 
+/* Returns true if the baseline ends without this user, whose password is therefore not needed. */
+static bool is_left_over(const struct drill_differences *found, const char *subject)
+{
+	for (size_t i = 0; i < found->count; i++) {
+		if (found->items[i].kind == DIFF_LEFT_OVER &&
+		    strcmp(found->items[i].subject, subject) == 0)
+			return true;
+	}
+	return false;
+}
+
 static void check_new_passwords(struct password_check *c, const struct drill_login *logins,
     size_t count, struct drill_differences *found)
 {
@@ -154,7 +165,7 @@ static void check_new_passwords(struct password_check *c, const struct drill_log
 
 		if (password && password->use == PASSWORD_SET &&
 		    !has_name(&c->setup->passwords.untraced_users, logins[i].subject) &&
-		    !is_saved(c, &logins[i]))
+		    !is_left_over(found, logins[i].subject) && !is_saved(c, &logins[i]))
 			report(c, logins[i].subject,
 			    "has a new password. The command changed this user's password, but "
 			    "didn't save the new password in a file or print it",

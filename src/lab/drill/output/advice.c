@@ -7,23 +7,62 @@
 
 #include <string.h>
 
-#define LIST_KEYS "cloudhsm-cli key list --filter \"attr.label=$label\" >list\n"
-#define KEY_COUNT "$(jq .data.total_key_count list)"
-#define CHECK_RESPONSE                                                                             \
-	"cloudhsm-cli \"$@\" >response.json\n"                                                     \
-	"[ \"$(jq .error_code response.json)\" = 0 ] || exit 1\n"
-#define CREATE_IF_MISSING LIST_KEYS "case " KEY_COUNT " in 0) make_key;; 1) ;; *) exit 1; esac\n"
+#define EXIT_ON_ERROR                                                                              \
+	"if [ \"$(jq .error_code response.json)\" != 0 ]; then\n"                                  \
+	"  exit 1\n"                                                                               \
+	"fi\n"
+#define CHECK_RESPONSE "cloudhsm-cli \"$@\" >response.json\n" EXIT_ON_ERROR
+#define COUNT_KEYS                                                                                 \
+	"cloudhsm-cli key list --filter \"attr.label=$label\" >keys.json\n"                        \
+	"count=$(jq .data.total_key_count keys.json)\n"
+#define REQUIRE_ONE_KEY                                                                            \
+	COUNT_KEYS                                                                                 \
+	"if [ \"$count\" != 1 ]; then\n"                                                           \
+	"  exit 1\n"                                                                               \
+	"fi\n"
+#define CREATE_IF_MISSING                                                                          \
+	COUNT_KEYS                                                                                 \
+	"if [ \"$count\" = 0 ]; then\n"                                                            \
+	"  create_key\n"                                                                           \
+	"elif [ \"$count\" != 1 ]; then\n"                                                         \
+	"  exit 1 # The query failed, or several keys have this label.\n"                          \
+	"fi\n"
 #define COUNT_HSMS                                                                                 \
-	"aws cloudhsmv2 describe-clusters --filters clusterIds=$id >c.json || exit\n"              \
-	"[ \"$(jq '.Clusters[0].Hsms | length' c.json)\" -ge 2 ] || add_hsm\n"
-#define LIST_USERS "cloudhsm-cli user list >list; [ $(jq .error_code list) = 0 ] || exit 1\n"
-#define FIND_USER LIST_USERS "grep -qF \"\\\"$name\\\"\" list || create_user\n"
+	"count=$(aws cloudhsmv2 describe-clusters --filters \"clusterIds=$id\" \\\n"               \
+	"  --query 'length(Clusters[0].Hsms)' --output json) || exit 1\n"                          \
+	"if [ \"$count\" -lt 2 ]; then\n"                                                          \
+	"  add_hsm\n"                                                                              \
+	"fi\n"
+#define READ_USER_COVERAGE                                                                         \
+	"cloudhsm-cli user list >response.json\n" EXIT_ON_ERROR                                    \
+	"coverage=$(jq -r --arg name \"$name\" '.data.users[] |\n"                                 \
+	"  select(.username == $name).\"cluster-coverage\"' response.json)\n"
+#define FIND_USER                                                                                  \
+	READ_USER_COVERAGE                                                                         \
+	"if [ \"$coverage\" != full ]; then\n"                                                     \
+	"  create_user # This also adds the user to the HSMs that lack it.\n"                      \
+	"fi\n"
 #define LIST_KMS_KEYS                                                                              \
-	"ids=$(aws kms list-keys --query 'Keys[].KeyId' --output text) || exit\n"                  \
-	"for id in $ids; do aws kms describe-key --key-id $id || exit; done >keys\n"
-#define LIST_COVERAGE "cloudhsm-cli key list --verbose --filter \"attr.label=$label\" >list\n"
-#define IS_ON_ALL_HSMS "grep -q '\"full\"' list && ! grep -q inconsistent list"
-#define RETRY "for try in 1 2 3; do step && break\n[ $try != 3 ] || exit 1; sleep 1; done\n"
+	"ids=$(aws kms list-keys --query 'Keys[].KeyId' --output text) || exit 1\n"                \
+	"for id in $ids; do\n"                                                                     \
+	"  aws kms describe-key --key-id \"$id\" || exit 1\n"                                      \
+	"done >keys.json\n"
+#define UNLESS_KEY_IS_EVERYWHERE(action)                                                           \
+	"cloudhsm-cli key list --verbose --filter \"attr.label=$label\" >keys.json\n"              \
+	"coverage=$(jq -r '.data.matched_keys[].\"key-info\".\"cluster-coverage\"' \\\n"           \
+	"  keys.json | sort -u)\n"                                                                 \
+	"if [ \"$coverage\" != full ]; then\n"                                                     \
+	"  " action "\n"                                                                           \
+	"fi\n"
+#define RETRY(command, attempts, seconds)                                                          \
+	"for attempt in $(seq " #attempts "); do\n"                                                \
+	"  if " command "; then\n"                                                                 \
+	"    break\n"                                                                              \
+	"  elif [ \"$attempt\" = " #attempts " ]; then\n"                                          \
+	"    exit 1\n"                                                                             \
+	"  fi\n"                                                                                   \
+	"  sleep " #seconds "\n"                                                                   \
+	"done\n"
 
 /* These examples are for applications. */
 #define RECONNECT                                                                                  \
@@ -125,13 +164,12 @@ static const struct row {
 	    CREATE_IF_MISSING}},
     {PROBLEM_ORDER, RESOURCE_OTHER,
 	{"order", "The command relies on the order of the items in a list response",
-	    "Select items by label or ID, not by their position in a list.",
-	    LIST_KEYS "[ \"" KEY_COUNT "\" = 1 ] || exit 1\n"}},
+	    "Select items by label or ID, not by their position in a list.", REQUIRE_ONE_KEY}},
     {PROBLEM_GUESS, RESOURCE_OTHER,
 	{"guess", "The command relies on localhsm behavior that AWS might not share",
 	    "Verify the result of each step with a list command, so that the script works even if "
 	    "AWS behaves differently from localhsm.",
-	    LIST_KEYS "[ \"" KEY_COUNT "\" = 1 ] || exit 1\n"}},
+	    REQUIRE_ONE_KEY}},
     {PROBLEM_NOT_INJECTED, RESOURCE_OTHER,
 	{"shared-state", "The command behaves differently from one run to the next",
 	    "Keep the script's state files in the working directory, because the drill makes a "
@@ -149,15 +187,13 @@ static const struct row {
 	{"guess", "The command expects a new KMS key to be usable at once",
 	    "If a request for a new key fails with NotFoundException, retry it for several "
 	    "seconds. To turn off this check, add '--lag none'.",
-	    "for try in $(seq 10); do use_new_key && break\n"
-	    "[ $try != 10 ] || exit 1; sleep 1; done\n"}},
+	    RETRY("use_new_key", 10, 1)}},
     {PROBLEM_MISSING_WAIT, RESOURCE_OTHER,
 	{"missing-wait", "The command doesn't wait for an asynchronous operation",
 	    "After each asynchronous call, describe the resource in a loop until the operation "
 	    "has finished. A fixed sleep isn't enough, because AWS's times vary. To turn off this "
 	    "check, add '--lag none'.",
-	    "for try in $(seq 120); do [ \"$(state_of \"$id\")\" = ACTIVE ] && break\n"
-	    "[ $try != 120 ] || exit 1; sleep 10; done\n"}},
+	    RETRY("[ \"$(state_of \"$id\")\" = ACTIVE ]", 120, 10)}},
     {PROBLEM_LIBRARY_GUESS, RESOURCE_OTHER,
 	{"guess", "The application relies on localhsm behavior that AWS might not share",
 	    "Change the application so that it works with both behaviors, or test it on a real "
@@ -213,13 +249,17 @@ static const struct row {
 	{"endless", "The command doesn't finish",
 	    "Limit the number of attempts in every retry loop. If the script just needs more time "
 	    "to finish, increase --timeout.",
-	    RETRY}},
+	    RETRY("step", 3, 1)}},
     {PROBLEM_PASSWORD, RESOURCE_OTHER,
 	{"password", "A password is lost",
 	    "Store the new password in a safe place first, and then change the password on the "
 	    "cluster. Keep the old password until every HSM has the new one.",
-	    "[ -s pw.new ] || openssl rand -hex 12 >pw.new\n"
-	    "set_password \"$(cat pw.new)\" && cp pw pw.old && mv pw.new pw\n"}},
+	    "if [ ! -s password.new ]; then\n"
+	    "  openssl rand -hex 12 >password.new\n"
+	    "fi\n"
+	    "set_password \"$(cat password.new)\" || exit 1\n"
+	    "cp password password.old\n"
+	    "mv password.new password\n"}},
     {PROBLEM_OUTPUT, RESOURCE_OTHER,
 	{"missing-output", "The command reports success without writing its output file",
 	    "Check that each step succeeded before you save its output, because a shell pipeline "
@@ -245,14 +285,17 @@ static const struct row {
 	    "After a failure, a label can name a different key, and a file can hold the only "
 	    "export of one. Before each step that deletes or overwrites something, check that the "
 	    "earlier steps took effect, and that an earlier run hasn't already done this step.",
-	    "[ -s old.ref ] || reference_of \"$label\" >old.ref # Choose the key only once.\n"
+	    "if [ ! -s old.ref ]; then\n"
+	    "  reference_of \"$label\" >old.ref # Choose the key only once.\n"
+	    "fi\n"
 	    "delete_if_present \"key-reference=$(cat old.ref)\"\n"
-	    "remaining_steps && rm old.ref\n"}},
+	    "remaining_steps || exit 1\n"
+	    "rm old.ref\n"}},
     {PROBLEM_NOT_COPIED, RESOURCE_OTHER,
 	{"deleted-early", "The command deletes a key without checking that it was copied",
 	    "Before you delete the original key, use 'key list' to confirm that the new copy "
 	    "exists on every HSM.",
-	    LIST_COVERAGE IS_ON_ALL_HSMS " || exit 1\n"}},
+	    UNLESS_KEY_IS_EVERYWHERE("exit 1")}},
     {PROBLEM_DUPLICATE, RESOURCE_CLUSTER,
 	{DUPLICATE,
 	    "An API call can take effect even though it reports an error. Before each attempt to "
@@ -274,16 +317,21 @@ static const struct row {
 	    "By default, cloudhsm-cli can't delete a key that exists on only one HSM. Run "
 	    "'configure-cli --disable-key-availability-check', delete the key, and then enable the "
 	    "check again.",
-	    "configure-cli --disable-key-availability-check; delete_key\n"
+	    "configure-cli --disable-key-availability-check\n"
+	    "delete_key\n"
 	    "configure-cli --enable-key-availability-check\n"}},
     {PROBLEM_COVERAGE, RESOURCE_USER,
 	{COVERAGE,
-	    "After you change a user, run 'user list', and repeat the change if the user is "
-	    "inconsistent. The output of 'user list' doesn't show whether a password change "
-	    "reached every HSM. To be safe, run each password change twice. To change an admin's "
-	    "password, log in as a different admin. If the change fails on some HSMs, the second "
-	    "admin can still log in to all of them and retry it.",
-	    LIST_USERS "! grep -q inconsistent list || repeat_change\n"}},
+	    "After you create, change, or delete a user, check that user's 'cluster-coverage' in "
+	    "'user list', and repeat the change if it is 'inconsistent'. Check it in a rerun too, "
+	    "because a listed user might exist on only some HSMs. The output of 'user list' "
+	    "doesn't show whether a password change reached every HSM. To be safe, run each "
+	    "password change twice. To change an admin's password, log in as a different admin. If "
+	    "the change fails on some HSMs, the second admin can still log in to all of them and "
+	    "retry it.",
+	    READ_USER_COVERAGE "if [ \"$coverage\" = inconsistent ]; then\n"
+			       "  repeat_change\n"
+			       "fi\n"}},
     {PROBLEM_COVERAGE, RESOURCE_POLICY,
 	{COVERAGE,
 	    "Set each quorum value twice, in case the first request doesn't reach every HSM. You "
@@ -295,7 +343,7 @@ static const struct row {
 	{COVERAGE,
 	    "After each change, check the 'cluster-coverage' field, and repeat the change if it "
 	    "wasn't applied to every HSM.",
-	    LIST_COVERAGE IS_ON_ALL_HSMS " || repeat_change\n"}},
+	    UNLESS_KEY_IS_EVERYWHERE("repeat_change")}},
     {PROBLEM_IGNORED, RESOURCE_OTHER,
 	{"ignored-failure", "The command continues after one of its operations fails",
 	    "Stop as soon as a step fails. Check each response, because a pipeline or an "
@@ -305,20 +353,34 @@ static const struct row {
 	{"left-over", "The command leaves an extra resource behind",
 	    "Use fixed names for temporary resources. At the start of the script, delete any "
 	    "temporary resources that an earlier run left behind.",
-	    LIST_KEYS "case " KEY_COUNT " in 0) ;; 1) remove;; *) exit 1; esac\n"}},
+	    COUNT_KEYS "if [ \"$count\" = 1 ]; then\n"
+		       "  delete_key\n"
+		       "elif [ \"$count\" != 0 ]; then\n"
+		       "  exit 1 # The query failed, or several keys have this label.\n"
+		       "fi\n"}},
     {PROBLEM_SKIPPED, RESOURCE_OTHER,
 	{"skipped-step", "A rerun skips work that the first run didn't finish",
 	    "Before each step, check whether that step is already complete. An earlier run might "
 	    "have stopped between two steps.",
-	    "has_key || make_key\n"
-	    "is_shared || share_key\n"}},
+	    "if ! has_key; then\n"
+	    "  create_key\n"
+	    "fi\n"
+	    "if ! is_shared; then\n"
+	    "  share_key\n"
+	    "fi\n"}},
     {PROBLEM_GAP, RESOURCE_OTHER,
 	{"gap", "The command deletes a resource before creating its replacement",
 	    "Create the new resource before you delete the old one. If the script stops between "
 	    "these two steps, a rerun must still delete the old resource.",
-	    "has_new || make_new\n"
-	    "if has_new && has_old; then remove_old; fi\n"}},
-    {PROBLEM_SECOND_RUN, RESOURCE_USER, {SECOND_RUN, FIND_USER}},
+	    "if ! has_new; then\n"
+	    "  create_new\n"
+	    "fi\n"
+	    "if has_new && has_old; then\n"
+	    "  delete_old\n"
+	    "fi\n"}},
+    {PROBLEM_SECOND_RUN, RESOURCE_USER,
+	{SECOND_RUN " A new user is complete only if its 'cluster-coverage' is 'full'.",
+	    FIND_USER}},
     {PROBLEM_SECOND_RUN, RESOURCE_CLUSTER, {SECOND_RUN, COUNT_HSMS}},
     {PROBLEM_SECOND_RUN, RESOURCE_KMS, {SECOND_RUN, LIST_KMS_KEYS}},
     {PROBLEM_SECOND_RUN, RESOURCE_OTHER, {SECOND_RUN, CREATE_IF_MISSING}},
@@ -326,7 +388,7 @@ static const struct row {
 	{"no-retry", "The command has to be rerun after a temporary failure",
 	    "Retry the failed step in the script. Before each attempt, check whether the step has "
 	    "already taken effect.",
-	    RETRY}},
+	    RETRY("step", 3, 1)}},
 };
 
 /*

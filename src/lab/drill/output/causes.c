@@ -59,12 +59,14 @@ static bool has_single_copy(const struct drill_trial *trial)
 	return false;
 }
 
-static bool has_inconsistency(const struct drill_trial *trial)
+/* Returns true if the HSMs disagree about such a resource. RESOURCE_OTHER matches every type. */
+static bool has_inconsistency(const struct drill_trial *trial, enum drill_resource resource)
 {
 	for (size_t i = 0; i < trial->differences.count; i++) {
 		const struct drill_difference *found = &trial->differences.items[i];
 
-		if (found->kind == DIFF_INCONSISTENT || found->holders < found->hsms)
+		if ((resource == RESOURCE_OTHER || found->resource == resource) &&
+		    (found->kind == DIFF_INCONSISTENT || found->holders < found->hsms))
 			return true;
 	}
 	return false;
@@ -85,9 +87,12 @@ static enum problem_kind cause_of_difference(const struct drill_trial *trial)
 {
 	if (has_single_copy(trial))
 		return PROBLEM_SINGLE_COPY;
-	if (trial->verdict == DRILL_STUCK)
-		return drill_find_blamed(trial) ? PROBLEM_GAP : PROBLEM_SECOND_RUN;
-	if (has_inconsistency(trial))
+	if (trial->verdict == DRILL_STUCK && drill_find_blamed(trial))
+		return PROBLEM_GAP;
+	/* Users are never synchronized, so a rerun must repeat a partial change, not skip it. */
+	if (trial->verdict == DRILL_STUCK && !has_inconsistency(trial, RESOURCE_USER))
+		return PROBLEM_SECOND_RUN;
+	if (has_inconsistency(trial, RESOURCE_OTHER))
 		return PROBLEM_COVERAGE;
 	if (trial->n_runs == 1)
 		return was_partial_success(trial) ? PROBLEM_COVERAGE : PROBLEM_IGNORED;
@@ -177,6 +182,8 @@ struct cause_key drill_cause(const struct drill_trial *trial)
 		key.guess = trial->guess;
 	else if (key.cause == PROBLEM_DUPLICATE && duplicate)
 		key.resource = duplicate->resource;
+	else if (key.cause == PROBLEM_COVERAGE && has_inconsistency(trial, RESOURCE_USER))
+		key.resource = RESOURCE_USER;
 	else if (key.cause == PROBLEM_COVERAGE)
 		key.resource = trial->differences.items->resource;
 	return key;

@@ -195,7 +195,7 @@ static void put_difference(
 	page_fact(page, term);
 }
 
-/* If the steps show the worst damage, its side effects on other resources are omitted. */
+/* If the steps show the worst damage, its side effects are omitted, except those on users. */
 static void put_differences(struct page *page, const struct drill_trial *trial, size_t max)
 {
 	const struct drill_differences *all = &trial->differences;
@@ -204,10 +204,11 @@ static void put_differences(struct page *page, const struct drill_trial *trial, 
 	size_t count = 0;
 
 	for (size_t i = 0; i < all->count; i++) {
-		const enum drill_difference_kind kind = all->items[i].kind;
+		const struct drill_difference *found = &all->items[i];
 
-		if ((!worst || kind == worst->kind || kind == DIFF_LOCKED_OUT) && count++ < max)
-			put_difference(page, &all->items[i], count == 1 ? "Final state" : "Also");
+		if ((!worst || found->kind == worst->kind || found->resource == RESOURCE_USER) &&
+		    count++ < max)
+			put_difference(page, found, count == 1 ? "Final state" : "Also");
 	}
 	if (count > max) {
 		page_say(page,
@@ -380,7 +381,7 @@ void drill_put_trial(
 		put_advice(page, trial);
 	put_guesses(page, trial);
 	for (size_t i = 0; i < trial->n_runs; i++)
-		put_output(page, trial, i, true);
+		put_output(page, trial, i, trial->scenario.kind == SCENARIO_NONE);
 	if (trial->scenario.kind != SCENARIO_NONE && trial->scenario.request_output[0] != '\0') {
 		page_put(page, PAGE_PARAGRAPH,
 		    "%sThe request printed:", page->form == PAGE_TEXT ? "  " : "");

@@ -204,8 +204,8 @@ void drill_put_findings(struct page *page, const struct problems *problems);
 /* In Markdown or HTML, adds a link to the problem with this number. */
 void drill_say_link(struct page *page, const struct problems *problems, size_t number);
 /*
- * Describes a trial, whether it passed or failed, and includes all of the command's output that was
- * saved.
+ * Describes a trial, whether it passed or failed. Includes all of a script's saved output, but only
+ * the last lines of a service's log.
  */
 void drill_put_trial(
     struct page *page, const struct drill_view *view, const struct drill_trial *trial);
