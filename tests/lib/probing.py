@@ -1,11 +1,20 @@
-"""Runs scripts/probe against simulated clusters, to produce recordings for the tests of `localhsm parity`."""
+"""Runs scripts/probe against simulated clusters, to produce recordings for the tests of `localhsm parity`.
+
+A recording of a real cluster can settle any guess either way. The tests therefore derive each difference from
+localhsm's current response, with invert() or reword(), instead of spelling out a guessed outcome or message.
+"""
 
 import json
 import os
+import pathlib
+import re
 
 from lab import PASSWORD
+from leniency_list import LENIENCIES
 
 PROBE = os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, os.pardir, "scripts", "probe")
+ERRORS = (pathlib.Path(__file__).resolve().parents[2] / "include/base/errors.def").read_text(encoding="utf-8")
+REWORDED = 'The "HSM" says: '
 SCRIPT = f"""set -e
 id=$(localhsm up --admin-password '{PASSWORD}' $UP | jq -r '.data["cluster-id"]')
 echo 'admin admin:{PASSWORD}' >"$LOCALHSM_HOME/../credentials"
@@ -47,6 +56,34 @@ class Recording:
 
     def refuse(self, name, text):
         self.answer(name, text, 1)
+
+    def invert(self, name):
+        """Gives a step the opposite outcome, and returns the result that `localhsm parity` must report for it."""
+        if '"error_code": 0' in self.steps[name]["out"]:
+            self.refuse(name, "Rejected")
+            return "lenient"
+        self.answer(name, {})
+        return "too strict"
+
+    def reword(self, name, text=None):
+        """Replaces the error message of a step that failed. By default, the message gets the prefix REWORDED."""
+        self.steps[name]["out"] = json.dumps({"error_code": 1, "data": text or REWORDED + self.data(name)})
+
+
+def error_row(name):
+    return re.search(rf"(?m)^(?:ERROR|GUESS)\(\d+, {name}, .*", ERRORS)[0]
+
+
+def reworded_row(name):
+    """Returns the row of errors.def that `localhsm parity` must suggest after Recording.reword()."""
+    return error_row(name).replace("GUESS(", "ERROR(", 1).replace('"', json.dumps(REWORDED)[:-1], 1)
+
+
+def is_judged(kind, name):
+    """Returns False for a settled message or leniency. Reports judge a guessed behavior even after it is settled."""
+    if kind == "leniency":
+        return name in LENIENCIES and LENIENCIES[name].is_doubtful
+    return kind != "text" or error_row(name).startswith("GUESS")
 
 
 def parity(estate, recording, *options, **more):

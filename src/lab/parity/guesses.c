@@ -326,6 +326,16 @@ static void write_guess(
 	json_write_end(out);
 }
 
+/* Returns true if the real cluster worded this error differently in any step. */
+static bool is_reworded(const struct parity_comparison *comparison, enum error_code error)
+{
+	for (size_t i = 0; i < comparison->n_steps; i++) {
+		if (comparison->steps[i].error == error && comparison->steps[i].verdict == WORDING)
+			return true;
+	}
+	return false;
+}
+
 void parity_write_guesses(struct json_writer *out, const struct parity_comparison *comparison)
 {
 	json_write_array(out, "guesses");
@@ -335,7 +345,8 @@ void parity_write_guesses(struct json_writer *out, const struct parity_compariso
 	for (size_t i = 0; error_at(i) != ERR_OK; i++) {
 		const enum error_code code = error_at(i);
 
-		if (error_is_guess(code))
+		/* A recording can also refute wording that an older source had settled. */
+		if (error_is_guess(code) || is_reworded(comparison, code))
 			write_guess(out, comparison,
 			    &(struct guess){error_name(code), "text", error_text(code), -1, code});
 	}

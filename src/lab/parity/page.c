@@ -279,8 +279,8 @@ static void put_facts(struct page *page, const struct json *report)
 		    json_count(json_member(report, "guesses")));
 	else
 		page_say(page,
-		    "The real cluster confirmed %zu of localhsm's guesses and refuted %zu. Another "
-		    "%zu guesses remain",
+		    "The real cluster confirmed %zu of localhsm's guesses, refuted %zu, and left "
+		    "%zu open",
 		    count_guesses(report, "confirmed"), count_guesses(report, "refuted"),
 		    count_guesses(report, "open"));
 	page_fact(page, "Guesses");

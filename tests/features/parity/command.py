@@ -61,44 +61,46 @@ class ParityTest(LabTest):
         recording, steps = self.recording, self.recording.steps
         recording.header["simulated"] = False
         hsms = recording.data("hsm-info")["hsms"]
-        del hsms[0]["vendor"]
+        vendor = hsms[0].pop("vendor")
         hsms[1]["colour"] = "blue"
         recording.answer("hsm-info", {"hsms": hsms})
         recording.answer("user-list", {"users": recording.data("user-list")["users"][::-1]})
-        recording.refuse("empty-variables", "The role is empty")
-        recording.answer("half-credentials", {})
+        inverted = {name: recording.invert(name) for name in ("empty-variables", "half-credentials")}
         steps["needs-admin"].update(out="", err="error: log in first\n\nUsage: x\n", status=2)
         steps["needs-user"]["words"] = "0" * 16
         steps["later"] = {**steps.pop("logout"), "step": "later"}
+        usual_status = steps["usage-error"]["status"]
         steps["usage-error"]["status"] = 64
         result = parity(self.estate, recording)
         report = result.data
         self.assertEqual(result.status, 1)
         self.assertEqual(verdicts(report), {
-            "hsm-info": "fields", "empty-variables": "lenient", "half-credentials": "too strict",
+            "hsm-info": "fields", **inverted,
             "needs-admin": "wording", "needs-user": "changed since the recording", "logout": "not recorded",
             "later": "unknown to this version"})
         self.assertEqual(report["summary"], f"Comparison failed: 2 of {self.count - 2} steps succeeded on one cluster "
                                             "but failed on the other. The output also differed in 2 of the remaining "
                                             "steps (3 not compared)")
         self.assertEqual(next(step for step in report["steps"] if step["step"] == "hsm-info")["differences"], [
-            {"path": "data.hsms[0].vendor", "here": '"Marvell Semiconductors, Inc."'},
+            {"path": "data.hsms[0].vendor", "here": json.dumps(vendor)},
             {"path": "data.hsms[1].colour", "there": '"blue"'}])
         self.assertEqual([(each["step"], each["here"], each["there"]) for each in report["findings"]],
-                         [("usage-error", "2", "64")])
+                         [("usage-error", str(usual_status), "64")])
         refuted = guesses(report, "refuted")
         self.assertLessEqual({"EMPTY_VARIABLE", "HALF_CREDENTIALS", "ADMIN_REQUIRED", "CLI_EXIT_STATUS"}, set(refuted))
         self.assertEqual([guess for guess in refuted.values() if "line" in guess], [])
         # A different vendor field must not refute the guess about the HSM model name.
         self.assertIn("HSM2M_MODEL", guesses(report, "open"))
-        self.assertIn("CREDENTIALS", guesses(report, "confirmed"))
+        self.assertIn("SESSION_ANSWERS", guesses(report, "confirmed"))
+        self.assertEqual("CREDENTIALS" in guesses(report, "confirmed"), probing.is_judged("text", "CREDENTIALS"))
 
     def test_admin_mfa_quorum_and_lock_state_are_not_compared(self):
         def differences(change):
             recording = Recording(self.text)
-            for name in "user-list", "empty-variables":
-                users = recording.data(name)["users"]
-                recording.answer(name, {"users": [user for user in map(change, users) if user]})
+            for name, step in recording.steps.items():
+                if name in ("user-list", "empty-variables") and '"users"' in step["out"]:
+                    users = recording.data(name)["users"]
+                    recording.answer(name, {"users": [user for user in map(change, users) if user]})
             return {each["path"] for step in parity(self.estate, recording).data["steps"]
                     for each in step.get("differences", [])}
 

@@ -9,8 +9,8 @@ from lab import LabTest
 from probing import Recording, guesses, parity, verdicts
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-# This cloudhsm-cli wrapper exits with status 0 on errors, adds prompts and log lines, changes three messages, hangs
-# once, and rejects one setup step.
+# This cloudhsm-cli wrapper inverts the exit status of errors, adds prompts and log lines, hangs once, and rejects one
+# setup step.
 #
 # hang() sends SIGALRM to make timeout(1) expire early. It first waits until timeout(1) is sleeping, because before
 # that, timeout(1) might not have recorded its child's PID, and would exit with status 143.
@@ -28,17 +28,14 @@ case " $* " in
 esac
 out=$("$REAL_CLI" "$@")
 status=$?
-out=${out/"Username contains invalid character '-'"/"The \\\"name\\\" cannot have '-' in it"}
-out=${out/Key is not extractable/The key stays inside}
-out=${out/Key does not permit this operation: attribute wrap is not true/Not permitted}
 printf '%s\nINFO {done}\n' "$out"
-[[ $out == *error_code* ]] || exit $status
+[[ $out != *'"error_code": 1'* ]] || exit $((!status))
+exit $status
 """
 
 
-def reached(*reports):
-    """Returns the guesses that the probe steps in these reports exercise."""
-    return {f"{guess['kind']} {guess['name']}" for report in reports for guess in report["guesses"]}
+def judged(pairs):
+    return {(kind, name) for kind, name in pairs if probing.is_judged(kind, name)}
 
 
 class LevelTwoTest(LabTest):
@@ -60,7 +57,7 @@ class LevelTwoTest(LabTest):
                                   "wrapping_key_reference": wrap["wrapping_key_reference"],
                                   "wrapped_key_data": "AAAA" + wrap["wrapped_key_data"]})
         pair = recording.data("prime256v1")
-        pair["public_key"]["attributes"].update({"curve": "prime256v1", "key-length-bytes": 1})
+        pair["public_key"]["attributes"].update({"curve": "another", "key-length-bytes": 1})
         pair["private_key"]["attributes"]["key-length-bytes"] = 1
         recording.answer("prime256v1", pair)
         recording.steps["rsa"]["out"] = recording.steps["rsa"]["out"].replace("0x010001", "0x000003", 1)
@@ -71,7 +68,7 @@ class LevelTwoTest(LabTest):
         for name in ("file-reference-rsa", "file-reference-ec"):
             recording.steps[name]["file"] = None
         recording.steps["token-user"]["file"] = "{}"
-        recording.refuse("wrong-password", "Wrong password")
+        recording.reword("wrong-password")
         recording.refuse("wrap-spelling", "No such function")
         return recording
 
@@ -91,22 +88,25 @@ class LevelTwoTest(LabTest):
 
     def test_probe_covers_exactly_the_listed_guesses(self):
         with open(os.path.join(HERE, "reached.txt"), encoding="utf-8") as file:
-            listed = {line.strip() for line in file if not line.startswith("#")}
-        self.assertEqual(reached(self.self_check.data, self.edited), listed)
+            listed = [line.split() for line in file if not line.startswith("#")]
+        reached = [(guess["kind"], guess["name"]) for guess in self.self_check.data["guesses"] + self.edited["guesses"]]
+        self.assertEqual(judged(reached), judged(listed))
 
     def test_masks_hide_only_what_varies(self):
         wrap = self.differences("wrap")
         self.assertEqual(set(wrap), {"data.payload_key_reference", "data.wrapped_key_data"})
         self.assertEqual(wrap["data.wrapped_key_data"], ('"<40 bytes in base64>"', '"<43 bytes in base64>"'))
+        curve = Recording(self.text).data("prime256v1")["public_key"]["attributes"]["curve"]
         self.assertEqual(self.differences("prime256v1"), {
             "data.public_key.attributes.key-length-bytes": ("65", "1"),
-            "data.public_key.attributes.curve": ('"secp256r1"', '"prime256v1"')})
+            "data.public_key.attributes.curve": (f'"{curve}"', '"another"')})
         self.assertEqual(set(self.differences("rsa")), {"data.public_key.attributes.public-exponent"})
         self.assertEqual(self.steps["odd"]["verdict"], "same")
 
     def test_guess_is_judged_only_by_relevant_differences(self):
         refuted = guesses(self.edited, "refuted")
-        self.assertLessEqual({"PRIME256V1", "SPELLING", "CREDENTIALS"}, set(refuted))
+        self.assertLessEqual({"PRIME256V1", "CREDENTIALS"}, set(refuted))
+        self.assertEqual("SPELLING" in refuted, probing.is_judged("leniency", "SPELLING"))
         self.assertEqual(self.steps["token-user"]["verdict"], "fields")
         # REFERENCE_PEM is unresolved because its file is missing, and WRAP_RSA_FIELDS because its command failed.
         self.assertLessEqual({"REFERENCE_PEM", "WRAP_RSA_FIELDS"}, set(guesses(self.edited, "open")))
@@ -117,6 +117,12 @@ class LevelTwoTest(LabTest):
     def test_differences_injected_by_a_cli_wrapper_are_reported_exactly(self):
         estate = self.lab.estate("none")
         recording = Recording(probing.record(estate, 2, wrapper=WRAPPER).stdout)
+        recording.reword("username-character")
+        recording.reword("wrap-fixed")
+        # No row can be suggested for a message that lacks an argument, or that names one of the probe's keys.
+        has_argument = "{}" in probing.error_row("KEY_NOT_PERMITTED")
+        recording.reword("wrap-not-permitted", "Forbidden" if has_argument else "lhprobe-data is forbidden")
+        usual_status = Recording(self.text).steps["wrap-fixed"]["status"]
         result = parity(estate, recording)
         report = result.data
         self.assertEqual((result.status, report["self-check"]), (1, False), str(result))
@@ -128,14 +134,13 @@ class LevelTwoTest(LabTest):
             "wrap-fixed": "wording", "wrap-not-permitted": "wording",
             **dict.fromkeys({*followers, "admin-key-list", "key-order"}, "needs a step with another outcome")})
         self.assertEqual([(each["text"], each.get("here"), each["there"]) for each in report["findings"]], [
-            ("The exit status for failed commands differs between localhsm and the real cluster", "1", "0"),
+            ("The exit status for failed commands differs between localhsm and the real cluster", str(usual_status),
+             "0" if usual_status else "1"),
             ("The real cluster's output contains prompts or log lines that localhsm doesn't print", None,
              "INFO {connection: 1} is up")])
         self.assertEqual({name: guess.get("line") for name, guess in guesses(report, "refuted").items()}, {
-            "USERNAME_CHARACTER": r'''ERROR(414, USERNAME_CHARACTER, CLASS_ANSWER, "The \"name\" cannot have '{}' in '''
-                                  'it", "A username can contain only ASCII letters, digits, and underscores (_).")',
-            "KEY_NOT_EXTRACTABLE": 'ERROR(506, KEY_NOT_EXTRACTABLE, CLASS_ANSWER, "The key stays inside", '
-                                   '"A key can be exported only if its extractable attribute is true.")',
+            "USERNAME_CHARACTER": probing.reworded_row("USERNAME_CHARACTER"),
+            "KEY_NOT_EXTRACTABLE": probing.reworded_row("KEY_NOT_EXTRACTABLE"),
             "KEY_NOT_PERMITTED": None, "CLI_EXIT_STATUS": None, "SESSION_PROMPTS": None})
         self.assertIn("WRAP_WITH_TRUSTED_STAYS", guesses(report, "open"))
         self.assertRegex(report["summary"], r"^Comparison failed: 1 of \d+ steps")
