@@ -9,6 +9,7 @@ Each archive has one directory per estate, which contains:
 
 CLIENT and ESTATE are placeholders for directories. The commands run in order on a fresh copy, because some of them
 change the estate. From schema 10 on, an archive also has a PostgreSQL dump of each estate, which shared.py tests.
+record.py writes the archive of a new release.
 """
 
 import glob
@@ -180,6 +181,14 @@ class KilledArchive(Archive):
 
     def test_current_runbook_finishes_the_migrations(self):
         self.compare_all(lambda name: self.of_files(name, "finished"), finish=self.SLOW)
+
+
+class Version080Test(KilledArchive, LabTest):
+    """Covers the scenarios of Version070Test, and an HSM that is still being created under 'lag short'."""
+
+    ARCHIVE = "version-0.8.0.tar.xz"
+    ANSWERS = 27
+    SLOW = frozenset({"killed_approved", "killed_clone", "killed_create", "killed_kms", "killed_unwrap"})
 
 
 class Version070Test(KilledArchive, LabTest):

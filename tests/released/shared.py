@@ -109,6 +109,11 @@ class Version070Test(Version060Test):
     SLOW = released.Version070Test.SLOW
 
 
+class Version080Test(Version060Test):
+    ARCHIVE, ANSWERS = released.Version080Test.ARCHIVE, released.Version080Test.ANSWERS
+    SLOW = released.Version080Test.SLOW
+
+
 class Version050Test(Dumped, lab.LabTest):
     ARCHIVE, ANSWERS = released.Version050Test.ARCHIVE, released.Version050Test.ANSWERS
     SLOW = released.Version050Test.SLOW
