@@ -104,7 +104,7 @@ def main(path):
         for name, (script, commands) in SCENARIOS.items():
             print(f"Recording {name}", flush=True)
             estate = lab.Estate(place, name)
-            estate.shell(f"set -e\n{script}", env={"ROOT": str(ROOT)})
+            estate.shell(f"set -e\n{script}", env={"ROOT": str(ROOT), "TMPDIR": place.dir})
             estate.freeze()
             save_files(estate, top / name)
             save_dump(estate, top / name, server)
