@@ -195,8 +195,8 @@ int kms_alias_list(struct store *store, const struct kms_range *range, struct km
     size_t *count, struct error *err)
 {
 	static const struct kms_reader reader = {sizeof(struct kms_alias), decode, NULL};
-	const struct kms_query query = {
-	    KMS_ALIAS, range->region, NULL, range->key, range->after, range->limit};
+	const struct kms_query query = {KMS_ALIAS, range->region, NULL, range->key, range->after,
+	    range->limit, range->after_name};
 	void *items = NULL;
 	int rc = kms_list(store, &query, &reader, &items, count, err);
 

@@ -217,8 +217,8 @@ static const struct kms_reader reader = {sizeof(struct kms_grant), read_item, it
 int kms_grant_list(struct store *store, const struct kms_range *range, const char *id,
     struct kms_grant **grants, size_t *count, struct error *err)
 {
-	const struct kms_query query = {
-	    KMS_GRANT, range->region, id, range->key, range->after, range->limit};
+	const struct kms_query query = {KMS_GRANT, range->region, id, range->key, range->after,
+	    range->limit, range->after_name};
 	void *items = NULL;
 	int rc = kms_list(store, &query, &reader, &items, count, err);
 

@@ -195,11 +195,11 @@ static int list(struct store *store, const struct kms_query *query, struct kms_k
 	return 0;
 }
 
-int kms_key_list(struct store *store, const char *region, int64_t after, uint64_t limit,
-    struct kms_key **keys, size_t *count, struct error *err)
+int kms_key_list(struct store *store, const struct kms_range *range, struct kms_key **keys,
+    size_t *count, struct error *err)
 {
 	const struct kms_query query = {
-	    .kind = KMS_KEY, .region = region, .after = after, .limit = limit};
+	    KMS_KEY, range->region, NULL, 0, range->after, range->limit, range->after_name};
 
 	return list(store, &query, keys, count, err);
 }

@@ -178,11 +178,21 @@ MUST_CHECK int kms_key_get(struct store *store, const char *region, const char *
     struct kms_key *key, bool *found, struct error *err);
 MUST_CHECK int kms_key_at(
     struct store *store, int64_t number, struct kms_key *key, bool *found, struct error *err);
-/*
- * Lists a Region's keys in creation order, starting after the database row ID 'after'. Returns at
- * most 'limit' keys, or all keys if 'limit' is 0. Free the array with kms_keys_free().
- */
-MUST_CHECK int kms_key_list(struct store *store, const char *region, int64_t after, uint64_t limit,
+
+/* Selects the keys, aliases, or grants to list. By default, they are listed in creation order. */
+struct kms_range {
+	const char *region;
+	/*
+	 * 'key' selects one KMS key's aliases or grants. 'after' is the last item on the previous
+	 * page of results. Both are database row IDs, and 0 means no restriction.
+	 */
+	int64_t key, after;
+	uint64_t limit; /* The maximum number of items, or 0 for no limit. */
+	/* If not NULL, the items are sorted by ID or alias name, and start after this value. */
+	const char *after_name;
+};
+/* Lists a Region's keys. Free the array with kms_keys_free(). */
+MUST_CHECK int kms_key_list(struct store *store, const struct kms_range *range,
     struct kms_key **keys, size_t *count, struct error *err);
 /*
  * Lists the keys that have the same key ID as 'key', across all Regions. Free the array with
@@ -468,16 +478,6 @@ MUST_CHECK int kms_alias_get(struct store *store, const char *region, const char
 MUST_CHECK int kms_alias_resolve(struct store *store, const char *region, const char *name,
     struct kms_key *key, struct error *err);
 
-/* Selects the aliases or grants to list. They are listed in creation order. */
-struct kms_range {
-	const char *region;
-	/*
-	 * 'key' selects one KMS key's aliases or grants. 'after' is the last item on the previous
-	 * page of results. Both are database row IDs, and 0 means no restriction.
-	 */
-	int64_t key, after;
-	uint64_t limit;
-};
 /* Lists the aliases in 'range'. The caller must free *aliases. */
 MUST_CHECK int kms_alias_list(struct store *store, const struct kms_range *range,
     struct kms_alias **aliases, size_t *count, struct error *err);

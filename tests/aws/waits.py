@@ -87,7 +87,8 @@ class ShortLagTest(ClusterCase):
         self.estate.lab_command("set", "strict", "on")
         self.addCleanup(self.estate.lab_command, "set", "strict", "off")
         hsm = self.add_hsm()
-        self.assertGreater(int(hsm["EniIp"].split(".")[3]), 30)
+        address, = (each["EniIp"] for each in self.described()["Hsms"] if each["HsmId"] == hsm["HsmId"])
+        self.assertGreater(int(address.split(".")[3]), 30)
         made = self.estate.lab_command("up", "--clone-of", self.cluster, "--name", "copy", "--hsms", "1").data
         self.assertEqual("ACTIVE", self.hsm_state(hsm["HsmId"]))
         copy, = self.control.describe_clusters(Filters={"clusterIds": [made["cluster-id"]]})["Clusters"]
@@ -230,12 +231,27 @@ class StrictOrderTest(EndpointTest):
         self.assertEqual(sorted(keys), [each for each in self.listed("list_keys", "Keys", "KeyId") if each in keys])
         self.assertEqual(sorted(grants), list(self.listed("list_grants", "Grants", "GrantId", KeyId=key)))
         self.assertEqual(sorted(names), list(self.listed("list_resource_tags", "Tags", "TagKey", KeyId=key)))
+        aliases = list(self.listed("list_aliases", "Aliases", "AliasName"))
+        self.assertEqual(sorted({*aliases, "alias/aws/s3", *("alias/" + name for name in names)}), aliases)
         deleted = []
         for alias in self.listed("list_aliases", "Aliases", "AliasName", KeyId=key):
             self.kms.delete_alias(AliasName=alias)
             deleted.append(alias.removeprefix("alias/"))
         self.assertEqual(sorted(names), deleted)
         self.refused("InvalidMarkerException", "", self.kms.list_keys, Marker="nonsense")
+
+    def test_a_filtered_list_continues_past_grants_that_do_not_match(self):
+        key, other_key, role = self.make()[0], self.make()[0], "arn:aws:iam::111122223333:role/"
+
+        def grant(key_id, name):
+            return self.kms.create_grant(KeyId=key_id, GranteePrincipal=role + name, Operations=["Decrypt"])["GrantId"]
+
+        wanted = [grant(key, "wanted") for _ in range(9)]
+        for _ in range(12):
+            grant(key, "other")
+            grant(other_key, "wanted")
+        listed = self.listed("list_grants", "Grants", "GrantId", KeyId=key, GranteePrincipal=role + "wanted")
+        self.assertEqual(sorted(wanted), list(listed))
 
     def test_principals_go_through_every_order(self):
         principals = ["arn:aws:iam::111122223333:" + name for name in ("role/b", "root", "role/a", "role/c")]

@@ -146,7 +146,7 @@ static int list_in_transaction(struct estate *estate, const struct json *input,
     const struct kms_page *page, struct json_writer *answer, struct error *err)
 {
 	struct kms_range range = {
-	    .region = estate_chosen_region(estate), .after = page->after, .limit = page->limit + 1};
+	    estate_chosen_region(estate), 0, page->after, page->limit + 1, page->after_name};
 	const char *name = input_text(input, "KeyId");
 	struct kms_alias *aliases = NULL;
 	struct kms_key key;
@@ -167,7 +167,7 @@ static int list_in_transaction(struct estate *estate, const struct json *input,
 		rc = put_alias(estate_store(estate), &aliases[i], answer, err);
 	if (count > page->limit)
 		last = aliases[page->limit - 1].number;
-	else if (rc == 0 && !name && estate_is_strict(estate))
+	if (rc == 0 && !name && page->after_name)
 		rc = put_predefined(estate, answer, err);
 	json_write_end(answer);
 	kms_page_end(answer, last);

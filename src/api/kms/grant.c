@@ -256,7 +256,8 @@ static int put_page(struct estate *estate, const struct json *input, const struc
     int64_t owner, struct json_writer *answer, struct error *err)
 {
 	struct kms_range range = {
-	    estate_chosen_region(estate), owner, page->after, page->limit + 1};
+	    estate_chosen_region(estate), owner, page->after, page->limit + 1, page->after_name};
+	char last_id[KMS_GRANT_ID_LEN + 1];
 	size_t count = range.limit, wanted = 0;
 	int64_t last = 0;
 	int rc = 0;
@@ -280,6 +281,10 @@ static int put_page(struct estate *estate, const struct json *input, const struc
 			}
 			range.after = rows[i].number;
 			json_free(grant);
+		}
+		if (range.after_name && count > 0) {
+			memcpy(last_id, rows[count - 1].id, sizeof(last_id));
+			range.after_name = last_id;
 		}
 		kms_grants_free(rows, count);
 	}

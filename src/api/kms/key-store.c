@@ -375,7 +375,8 @@ static int check_empty(struct estate *estate, const struct key_store *row, struc
 	struct kms_key *keys = NULL;
 	size_t count = 0;
 	bool has_key = false;
-	int rc = kms_key_list(estate_store(estate), row->region, 0, 0, &keys, &count, err);
+	int rc = kms_key_list(
+	    estate_store(estate), &(struct kms_range){.region = row->region}, &keys, &count, err);
 
 	for (size_t i = 0; i < count; i++)
 		has_key = has_key || strcmp(keys[i].key_store, row->id) == 0;

@@ -274,6 +274,8 @@ static const struct api_member list_members[] = {
 static int put_keys(struct estate *estate, const struct json *input UNUSED,
     const struct kms_page *page, struct json_writer *answer, struct error *err)
 {
+	const struct kms_range range = {
+	    estate_chosen_region(estate), 0, page->after, page->limit + 1, page->after_name};
 	struct store *store = estate_store(estate);
 	struct kms_key *keys = NULL;
 	size_t count = 0;
@@ -281,8 +283,7 @@ static int put_keys(struct estate *estate, const struct json *input UNUSED,
 
 	if (rc != 0)
 		return rc;
-	rc = kms_key_list(
-	    store, estate_chosen_region(estate), page->after, page->limit + 1, &keys, &count, err);
+	rc = kms_key_list(store, &range, &keys, &count, err);
 	store_end_read(store);
 	if (rc != 0)
 		return rc;

@@ -153,6 +153,7 @@ MUST_CHECK int kms_put_metadata(struct json_writer *answer, const char *member,
 struct kms_page {
 	uint64_t limit;
 	int64_t after;
+	const char *after_name; /* Replaces 'after' in a sorted list, and is NULL otherwise. */
 };
 /* Reads the request's Limit and Marker fields. 'limit' is the default page size. */
 MUST_CHECK int kms_page_read(
@@ -165,7 +166,10 @@ void kms_page_end(struct json_writer *answer, int64_t last);
 
 /* Describes a list operation whose items strict mode sorts by the field 'sort_field'. */
 struct kms_listing {
-	/* Writes a page in the order of creation, and ends it with kms_page_end(). */
+	/*
+	 * Writes a page in the order of creation, and ends it with kms_page_end(). For a sorted
+	 * list, writes at least the first 'limit' items that follow 'after_name', in any order.
+	 */
 	int (*put_page)(struct estate *estate, const struct json *input,
 	    const struct kms_page *page, struct json_writer *answer, struct error *err);
 	uint64_t default_limit;

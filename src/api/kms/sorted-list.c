@@ -34,7 +34,7 @@ static int put_sorted_page(const struct json *items, const char *sort_field, con
 	for (const struct json *item = json_first(items); item; item = json_next(item)) {
 		const char *name = json_text(item, sort_field);
 
-		if (!after || strcmp(name, after) > 0)
+		if (strcmp(name, after) > 0)
 			entries[count++] = (struct entry){name, item};
 	}
 	qsort(entries, count, sizeof(*entries), compare_texts);
@@ -57,25 +57,28 @@ static int list_sorted(struct estate *estate, const struct json *input,
     const struct kms_listing *listing, struct json_writer *answer, struct error *err)
 {
 	const char *marker = input_text(input, "Marker");
-	const uint64_t limit = input_number(input, "Limit");
+	const uint64_t requested = input_number(input, "Limit");
+	const uint64_t limit = requested != 0 ? requested : listing->default_limit;
+	/* One extra item shows whether another page follows. */
+	struct kms_page page = {.limit = limit + 1};
 	struct json_writer writer;
-	struct json *whole;
+	struct json *candidates;
 	int rc;
 
 	if (marker && !starts_with(marker, MARKER_PREFIX))
 		return error_raise_advice(err, ERR_KMS_MARKER, "Invalid marker: %s", marker);
+	page.after_name = marker ? marker + strlen(MARKER_PREFIX) : "";
 	json_writer_init_tree(&writer);
 	json_write_object(&writer, NULL);
-	rc = listing->put_page(estate, input, &(struct kms_page){.limit = INT32_MAX}, &writer, err);
+	rc = listing->put_page(estate, input, &page, &writer, err);
 	json_write_end(&writer);
-	whole = json_writer_take(&writer);
-	if (rc == 0 && !whole)
+	candidates = json_writer_take(&writer);
+	if (rc == 0 && !candidates)
 		rc = error_raise(err, ERR_MEMORY);
 	if (rc == 0)
-		rc = put_sorted_page(json_first(whole), listing->sort_field,
-		    marker ? marker + strlen(MARKER_PREFIX) : NULL,
-		    limit != 0 ? limit : listing->default_limit, answer, err);
-	json_free(whole);
+		rc = put_sorted_page(json_first(candidates), listing->sort_field, page.after_name,
+		    limit, answer, err);
+	json_free(candidates);
 	return rc;
 }
 

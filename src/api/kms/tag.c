@@ -159,7 +159,7 @@ static int put_tag_page(struct estate *estate, const struct json *input,
 		rc = kms_end_read(estate, kms_tag_list(store, &key, &tags, &count, err), &key);
 	if (rc != 0)
 		return rc;
-	end = (size_t)page->after + page->limit;
+	end = page->after_name ? count : (size_t)page->after + page->limit;
 	json_write_array(answer, "Tags");
 	for (size_t i = (size_t)page->after; i < count && i < end; i++) {
 		json_write_object(answer, NULL);

@@ -150,7 +150,8 @@ static int read_kms_keys(struct inventory *cluster, const char *store_id, struct
 {
 	struct kms_key *keys = NULL;
 	size_t count = 0;
-	int rc = kms_key_list(cluster->store, cluster->region, 0, 0, &keys, &count, err);
+	int rc = kms_key_list(
+	    cluster->store, &(struct kms_range){.region = cluster->region}, &keys, &count, err);
 
 	for (size_t i = 0; rc == 0 && i < count; i++) {
 		if (strcmp(keys[i].key_store, store_id) == 0 && !kms_is_scheduled(&keys[i]))

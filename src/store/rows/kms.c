@@ -149,6 +149,24 @@ int store_kms_last_owning(struct store *store, enum kms_kind kind, int64_t owner
 	return rc ? rc : read_one(store, s, row, found, err);
 }
 
+/*
+ * No index sorts one owner's rows by name. Most owners have few rows, so the first page sorts them.
+ * (The concatenation stops SQLite from scanning the index of all names instead.) Later pages follow
+ * the Region's index of names, so that a long list is sorted only once.
+ */
+static int query_sorted(struct store *store, const struct kms_query *query, int64_t limit,
+    struct db_rows **rows, struct error *err)
+{
+	if (query->owner && query->after_name[0] == '\0')
+		return db_query(store->db, err, rows,
+		    COLUMNS "owner = ? AND kind = ? ORDER BY name || '' LIMIT ?", "iii",
+		    query->owner, (int64_t)query->kind, limit);
+	return db_query(store->db, err, rows,
+	    COLUMNS "kind = ? AND region = ? AND name > ? AND ? IN (0, owner) "
+		    "ORDER BY name LIMIT ?",
+	    "ittii", (int64_t)query->kind, query->region, query->after_name, query->owner, limit);
+}
+
 int store_kms_list(struct store *store, const struct kms_query *query, struct kms_row **rows,
     size_t *count, struct error *err)
 {
@@ -166,6 +184,8 @@ int store_kms_list(struct store *store, const struct kms_query *query, struct km
 		    "kind = ? AND region = ? AND name = ? AND ? IN (0, owner) AND number > ?",
 		    "ittii", (int64_t)query->kind, query->region, query->name, query->owner,
 		    query->after);
+	else if (query->after_name)
+		rc = query_sorted(store, query, limit, &s, err);
 	else if (query->owner)
 		rc = db_query(store->db, err, &s,
 		    COLUMNS "owner = ? AND kind = ? AND number > ? ORDER BY number LIMIT ?", "iiii",

@@ -51,8 +51,14 @@ struct kms_query {
 	int64_t owner;    /* Row ID of the parent resource, or 0 to match any parent */
 	int64_t after;    /* Only rows with a greater row ID match. */
 	uint64_t limit;   /* Maximum number of rows, or 0 for no limit */
+	/*
+	 * If not NULL, only rows with a greater name match, and they are sorted by name instead of
+	 * by row ID. This field replaces 'after', and requires 'region'. A search by 'name' ignores
+	 * it.
+	 */
+	const char *after_name;
 };
-/* Lists the matching rows in creation order. Free the result with kms_rows_free(). */
+/* Lists the matching rows. Free the result with kms_rows_free(). */
 MUST_CHECK int store_kms_list(struct store *store, const struct kms_query *query,
     struct kms_row **rows, size_t *count, struct error *err);
 void kms_rows_free(struct kms_row *rows, size_t count);

@@ -414,7 +414,8 @@ static int add_kms_region(struct state_reader *r, const char *region)
 		state_set_property(r, "connection-state=%s", key_store_state_name(stores[i].state));
 	}
 	if (rc == 0)
-		rc = kms_key_list(r->store, region, 0, 0, &keys, &n_keys, r->err);
+		rc = kms_key_list(
+		    r->store, &(struct kms_range){.region = region}, &keys, &n_keys, r->err);
 	for (size_t i = 0; rc == 0 && i < n_keys; i++)
 		rc = keys[i].is_managed ? 0 : add_kms_key(r, &keys[i]);
 	kms_keys_free(keys, n_keys);

@@ -11,7 +11,8 @@ static int count_keys(struct store *store, struct status_kms *kms, struct error 
 {
 	struct kms_key *keys = NULL;
 	size_t count = 0;
-	int rc = kms_key_list(store, kms->region, 0, 0, &keys, &count, err);
+	int rc =
+	    kms_key_list(store, &(struct kms_range){.region = kms->region}, &keys, &count, err);
 
 	if (rc != 0)
 		return rc;
