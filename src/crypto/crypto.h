@@ -334,10 +334,12 @@ MUST_CHECK int crypto_cloudhsm_reference_pem(
 
 /* A key pair for certificates: RSA-2048, as PKCS#8 DER. */
 MUST_CHECK int crypto_certificate_key(struct secret *private_material, struct error *err);
-/* A certificate request with the subject C=US, ST=CA, O=Cavium, OU=N3FIPS (FIPS) or N3, L=SanJose,
- * CN. */
-MUST_CHECK int crypto_csr(const struct secret *private_material, const char *organizational_unit,
-    const char *common_name, struct bytes *csr, struct error *err);
+struct csr_subject {
+	const char *organization, *unit, *common_name;
+};
+/* Creates a certificate signing request. Its subject also has C=US, ST=CA, and L=SanJose. */
+MUST_CHECK int crypto_csr(const struct secret *private_material, const struct csr_subject *subject,
+    struct bytes *csr, struct error *err);
 /* A self-signed root CA (BasicConstraints CA:TRUE), valid for days from now (seconds since 1970).
  */
 MUST_CHECK int crypto_root_ca(const struct secret *private_material, const char *common_name,

@@ -646,7 +646,7 @@ struct hsm_identity {
  * Generates a cluster key, its CSR, and the hardware certificates. Key generation is slow, so call
  * this function outside a transaction if possible.
  */
-MUST_CHECK int hsm_identity_make(struct estate *estate, enum cluster_mode mode,
+MUST_CHECK int hsm_identity_make(struct estate *estate, enum hsm_type type, enum cluster_mode mode,
     struct hsm_identity *identity, struct error *err);
 void hsm_identity_done(struct hsm_identity *identity);
 /*

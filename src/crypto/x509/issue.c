@@ -26,31 +26,30 @@ static bool add_name(X509_NAME *name, const char *field, const char *value)
 		   name, field, MBSTRING_UTF8, (const unsigned char *)value, -1, -1, 0) == 1;
 }
 
-static bool fill_request(
-    X509_REQ *request, EVP_PKEY *key, const char *organizational_unit, const char *common_name)
+static bool fill_request(X509_REQ *request, EVP_PKEY *key, const struct csr_subject *subject)
 {
 	X509_NAME *name = X509_NAME_new();
-	bool ok = name && add_name(name, "C", "US") && add_name(name, "ST", "CA") &&
-		  add_name(name, "O", "Cavium") && add_name(name, "OU", organizational_unit) &&
-		  add_name(name, "L", "SanJose") && add_name(name, "CN", common_name) &&
-		  X509_REQ_set_version(request, X509_REQ_VERSION_1) == 1 &&
-		  X509_REQ_set_subject_name(request, name) == 1 &&
-		  X509_REQ_set_pubkey(request, key) == 1 &&
-		  X509_REQ_sign(request, key, EVP_sha256()) > 0;
+	bool ok =
+	    name && add_name(name, "C", "US") && add_name(name, "ST", "CA") &&
+	    add_name(name, "O", subject->organization) && add_name(name, "OU", subject->unit) &&
+	    add_name(name, "L", "SanJose") && add_name(name, "CN", subject->common_name) &&
+	    X509_REQ_set_version(request, X509_REQ_VERSION_1) == 1 &&
+	    X509_REQ_set_subject_name(request, name) == 1 &&
+	    X509_REQ_set_pubkey(request, key) == 1 && X509_REQ_sign(request, key, EVP_sha256()) > 0;
 
 	X509_NAME_free(name);
 	return ok;
 }
 
-int crypto_csr(const struct secret *private_material, const char *organizational_unit,
-    const char *common_name, struct bytes *csr, struct error *err)
+int crypto_csr(const struct secret *private_material, const struct csr_subject *subject,
+    struct bytes *csr, struct error *err)
 {
 	EVP_PKEY *key = crypto_load_private(private_material);
 	X509_REQ *request = X509_REQ_new();
 	BIO *bio = BIO_new(BIO_s_mem());
 	int rc;
 
-	if (key && request && bio && fill_request(request, key, organizational_unit, common_name) &&
+	if (key && request && bio && fill_request(request, key, subject) &&
 	    PEM_write_bio_X509_REQ(bio, request) == 1)
 		rc = crypto_take_bio(bio, csr, err);
 	else

@@ -69,16 +69,18 @@ static int certify_hardware(
 	return rc;
 }
 
-int hsm_identity_make(
-    struct estate *estate, enum cluster_mode mode, struct hsm_identity *identity, struct error *err)
+int hsm_identity_make(struct estate *estate, enum hsm_type type, enum cluster_mode mode,
+    struct hsm_identity *identity, struct error *err)
 {
 	char name[COMMON_NAME_MAX + 1];
+	const struct csr_subject hsm1 = {"Cavium", "N3FIPS", name};
+	const struct csr_subject hsm2m = {"Marvell", "LS2", name};
 	int rc = name_hsm(estate, mode, name, err);
 
 	if (rc == 0)
 		rc = crypto_certificate_key(&identity->key, err);
 	if (rc == 0)
-		rc = crypto_csr(&identity->key, mode == CLUSTER_MODE_FIPS ? "N3FIPS" : "N3", name,
+		rc = crypto_csr(&identity->key, type == HSM_TYPE_HSM1_MEDIUM ? &hsm1 : &hsm2m,
 		    &identity->csr, err);
 	if (rc == 0)
 		rc = certify_hardware(estate, name, identity, err);

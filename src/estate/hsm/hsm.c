@@ -113,7 +113,7 @@ static int begin_fresh(struct estate *estate, struct cluster_row *cluster,
 	/* Its HSM may have gone since somebody looked whether there was one. */
 	int rc = identity->key.len > 0 || !estate_wants_identity(cluster)
 		     ? 0
-		     : hsm_identity_make(estate, cluster->mode, identity, err);
+		     : hsm_identity_make(estate, cluster->type, cluster->mode, identity, err);
 
 	if (rc == 0 && estate_wants_identity(cluster))
 		rc = hsm_identity_give(estate, identity, cluster, err);
@@ -180,6 +180,7 @@ static int prepare_identity(
 	struct cluster_row cluster;
 	struct hsm_row *members = NULL;
 	size_t n_members = 0;
+	enum hsm_type type = HSM_TYPE_HSM1_MEDIUM;
 	enum cluster_mode mode = CLUSTER_MODE_FIPS;
 	bool wanted = false;
 	int rc = store_begin_read(estate->store, err);
@@ -190,12 +191,13 @@ static int prepare_identity(
 	if (rc == 0) {
 		rc = store_hsm_list(estate->store, cluster_id, &members, &n_members, err);
 		wanted = estate_wants_identity(&cluster) && n_members == 0;
+		type = cluster.type;
 		mode = cluster.mode;
 		cluster_row_done(&cluster);
 	}
 	store_end_read(estate->store);
 	free(members);
-	return rc == 0 && wanted ? hsm_identity_make(estate, mode, identity, err) : rc;
+	return rc == 0 && wanted ? hsm_identity_make(estate, type, mode, identity, err) : rc;
 }
 
 int estate_create_hsm(struct estate *estate, const char *cluster_id, const char *availability_zone,

@@ -150,8 +150,10 @@ static void make_lab(struct lab *lab, int64_t now, unsigned days)
 	ck_assert_int_eq(crypto_certificate_key(&lab->ca_key, &err), 0);
 	ck_assert_int_eq(crypto_certificate_key(&lab->cluster_key, &err), 0);
 	ck_assert_int_eq(crypto_root_ca(&lab->ca_key, "lab CA", now, days, &lab->ca, &err), 0);
-	ck_assert_int_eq(crypto_csr(&lab->cluster_key, "N3FIPS", "HSM:1:PARTN:2, for FIPS mode",
-			     &lab->csr, &err),
+	ck_assert_int_eq(
+	    crypto_csr(&lab->cluster_key,
+		&(struct csr_subject){"Cavium", "N3FIPS", "HSM:1:PARTN:2, for FIPS mode"},
+		&lab->csr, &err),
 	    0);
 	ck_assert_int_eq(crypto_sign_csr(bytes_text(&lab->csr), bytes_text(&lab->ca), &lab->ca_key,
 			     now, days, &lab->certificate, &err),
@@ -241,7 +243,8 @@ START_TEST(csr_needs_a_key)
 	struct bytes out = BYTES_INIT;
 	struct error err = ERROR_INIT;
 
-	ck_assert_int_eq(crypto_csr(&nothing, "N3", "x", &out, &err), ERR_CRYPTO);
+	ck_assert_int_eq(
+	    crypto_csr(&nothing, &(struct csr_subject){"o", "ou", "cn"}, &out, &err), ERR_CRYPTO);
 	ck_assert_int_eq(crypto_root_ca(&nothing, "x", IN_2030, 1, &out, &err), ERR_CRYPTO);
 	ck_assert_ptr_null(out.data);
 }

@@ -553,7 +553,8 @@ int twin_write_cluster(struct estate *estate, struct listed_cluster *cluster,
 	struct cluster_builder builder = {
 	    .estate = estate, .listed = cluster, .materials = materials, .twin = twin};
 	struct hsm_identity identity = HSM_IDENTITY_INIT;
-	int rc = clone_of ? 0 : hsm_identity_make(estate, cluster->mode, &identity, err);
+	int rc =
+	    clone_of ? 0 : hsm_identity_make(estate, cluster->type, cluster->mode, &identity, err);
 
 	if (rc == 0)
 		rc = store_begin(estate->store, STORE_FLUSH, err);
