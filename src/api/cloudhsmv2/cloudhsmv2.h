@@ -83,13 +83,28 @@ extern const struct reply_node backup_fields[BACKUP_FIELDS];
 extern const struct reply_node tag_element[1]; /* Describes one element of a tag list. */
 
 /*
+ * The fields that DescribeClusters returns, but that AWS omits from some other responses. localhsm
+ * omits them only in strict mode, because existing programs read them. For the sources, see
+ * tests/aws/recorded_responses.py.
+ */
+enum omitted_field {
+	OMIT_ENI_ID = 1U << 0,
+	OMIT_ENI_IP = 1U << 1,
+	OMIT_ENI_IP_V6 = 1U << 2,
+	OMIT_SECURITY_GROUP = 1U << 3,
+	OMIT_TAG_LIST = 1U << 4,
+};
+
+/*
  * The following functions write a value to the response. Pass NULL as 'name' to write an array
- * element.
+ * element. 'omitted' is a set of flags from enum omitted_field.
  */
 
 void output_tags(struct json_writer *out, const struct tag *tags, size_t count);
-void output_hsm(struct json_writer *out, const char *name, const struct hsm_view *hsm);
-void output_cluster(struct json_writer *out, const char *name, const struct cluster_view *cluster);
+void output_hsm(
+    struct json_writer *out, const char *name, const struct hsm_view *hsm, unsigned omitted);
+void output_cluster(struct json_writer *out, const char *name, const struct cluster_view *cluster,
+    unsigned omitted);
 /*
  * Writes a backup. Its tags are included only if 'has_tags' is set, because only DescribeBackups
  * returns them.

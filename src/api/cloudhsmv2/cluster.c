@@ -9,9 +9,10 @@ static const struct reply_node cluster_members[] = {
     {"Cluster", REPLY_OBJECT, 0, cluster_fields, CLUSTER_FIELDS}};
 
 /* Writes the cluster to the response, and then frees the contents of 'cluster'. */
-static void write_cluster(struct json_writer *answer, struct cluster_view *cluster)
+static void write_cluster(
+    struct json_writer *answer, struct cluster_view *cluster, unsigned omitted)
 {
-	output_cluster(answer, "Cluster", cluster);
+	output_cluster(answer, "Cluster", cluster, omitted);
 	cluster_view_done(cluster);
 }
 
@@ -58,6 +59,8 @@ static const struct api_help create_cluster_help = {
 	"clone must have the same mode as the backup, and the same or a newer HSM type. A backup "
 	"that contains 3DES keys can't be restored to an hsm2m.medium cluster in FIPS mode.",
     .details =
+	"On AWS and in strict mode, the response doesn't include SecurityGroup or TagList. Read "
+	"them from describe-clusters after the cluster has been created.\n\n"
 	"You can no longer create hsm1.medium clusters on AWS, but localhsm allows them so that "
 	"you can rehearse a migration. The estate is created if it doesn't exist.",
     .examples = {{"Create a cluster that can have HSMs in two Availability Zones",
@@ -90,7 +93,8 @@ static int create_cluster(
 	if (rc == 0)
 		rc = estate_create_cluster(estate, &request, &cluster, err);
 	if (rc == 0)
-		write_cluster(answer, &cluster);
+		write_cluster(answer, &cluster,
+		    estate_is_strict(estate) ? OMIT_SECURITY_GROUP | OMIT_TAG_LIST : 0);
 	input_texts_free(request.subnet_ids);
 	free(tags);
 	return rc;
@@ -199,7 +203,7 @@ static int describe_clusters(
 	if (rc == 0) {
 		json_write_array(answer, "Clusters");
 		for (size_t i = 0; i < count; i++)
-			output_cluster(answer, NULL, &clusters[i]);
+			output_cluster(answer, NULL, &clusters[i], 0);
 		json_write_end(answer);
 		json_write_optional(answer, "NextToken", next_token);
 		cluster_views_free(clusters, count);
@@ -269,7 +273,7 @@ static int modify_cluster(
 	int rc = estate_modify_cluster(estate, &request, &cluster, err);
 
 	if (rc == 0)
-		write_cluster(answer, &cluster);
+		write_cluster(answer, &cluster, 0);
 	return rc;
 }
 
@@ -294,7 +298,7 @@ static int delete_cluster(
 	int rc = estate_delete_cluster(estate, input_text(input, "ClusterId"), &cluster, err);
 
 	if (rc == 0)
-		write_cluster(answer, &cluster);
+		write_cluster(answer, &cluster, estate_is_strict(estate) ? OMIT_TAG_LIST : 0);
 	return rc;
 }
 

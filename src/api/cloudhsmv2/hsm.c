@@ -21,6 +21,8 @@ static const struct api_help create_hsm_help = {
 	"Adds an HSM to a cluster. The first HSM in a new cluster generates the cluster's key and "
 	"certificate signing request, which describe-clusters shows in the ClusterCsr field. You "
 	"can't add a second HSM until the cluster is active.\n\n"
+	"On AWS and in strict mode, the response doesn't include EniId or an automatically "
+	"assigned EniIp. Read them from describe-clusters after the HSM becomes active.\n\n"
 	"When you add an HSM to an active cluster, the cluster is backed up, and the backup is "
 	"restored to the new HSM. On AWS and in strict mode, the backup is taken from a single "
 	"HSM, so it omits any users or keys that are missing from that HSM. When strict mode is "
@@ -37,12 +39,15 @@ static const struct api_help create_hsm_help = {
 static int create_hsm(
     struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
 {
+	const char *address = input_text(input, "IpAddress");
+	/* Returning a requested address is the guess REQUESTED_ADDRESS. */
+	const unsigned omitted = OMIT_ENI_ID | OMIT_ENI_IP_V6 | (address ? 0 : OMIT_ENI_IP);
 	struct hsm_view hsm;
 	int rc = estate_create_hsm(estate, input_text(input, "ClusterId"),
-	    input_text(input, "AvailabilityZone"), input_text(input, "IpAddress"), &hsm, err);
+	    input_text(input, "AvailabilityZone"), address, &hsm, err);
 
 	if (rc == 0)
-		output_hsm(answer, "Hsm", &hsm);
+		output_hsm(answer, "Hsm", &hsm, estate_is_strict(estate) ? omitted : 0);
 	return rc;
 }
 

@@ -26,15 +26,15 @@ void output_tags(struct json_writer *out, const struct tag *tags, size_t count)
 	X(TEXT, "AvailabilityZone", hsm->availability_zone)                                        \
 	X(TEXT, "ClusterId", hsm->cluster_id)                                                      \
 	X(TEXT, "SubnetId", hsm->subnet_id)                                                        \
-	X(TEXT, "EniId", hsm->eni_id)                                                              \
-	X(TEXT, "EniIp", hsm->eni_ip)                                                              \
-	X(NONEMPTY, "EniIpV6", hsm->eni_ip_v6)                                                     \
+	IF(!(omitted & OMIT_ENI_ID), TEXT, "EniId", hsm->eni_id)                                   \
+	IF(!(omitted & OMIT_ENI_IP), TEXT, "EniIp", hsm->eni_ip)                                   \
+	IF(!(omitted & OMIT_ENI_IP_V6), NONEMPTY, "EniIpV6", hsm->eni_ip_v6)                       \
 	X(TEXT, "HsmId", hsm->hsm_id)                                                              \
 	X(TEXT, "HsmType", hsm_type_name(hsm->type))                                               \
 	X(TEXT, "State", hsm_state_name(hsm->state))                                               \
 	X(NONEMPTY, "StateMessage", hsm->state_message)
-JSON_ROW(put_hsm, HSM_COLUMNS, const struct hsm_view *hsm)
-JSON_RESOURCE(hsm_fields, output_hsm, HSM_COLUMNS, const struct hsm_view *hsm)
+JSON_ROW(put_hsm, HSM_COLUMNS, const struct hsm_view *hsm, unsigned omitted)
+JSON_RESOURCE(hsm_fields, output_hsm, HSM_COLUMNS, const struct hsm_view *hsm, unsigned omitted)
 
 #define RETENTION_COLUMNS(X, IF)                                                                   \
 	X(TEXT, "Type", "DAYS")                                                                    \
@@ -57,11 +57,11 @@ JSON_ROW(put_certificates, CERTIFICATE_COLUMNS, const struct cluster_view *clust
 	X(TEXT, "ClusterId", cluster->cluster_id)                                                  \
 	X(TIMESTAMP, "CreateTimestamp", cluster->created)                                          \
 	X(LIST, "Hsms", EACH(cluster->n_hsms), put_hsm,                                            \
-	    &cluster->hsms[guess_list_index(i, cluster->n_hsms)])                                  \
+	    &cluster->hsms[guess_list_index(i, cluster->n_hsms)], omitted)                         \
 	X(TEXT, "HsmType", hsm_type_name(cluster->type))                                           \
 	IF(cluster->rollback_expiration != 0, TIMESTAMP, "HsmTypeRollbackExpiration",              \
 	    cluster->rollback_expiration)                                                          \
-	X(TEXT, "SecurityGroup", cluster->security_group)                                          \
+	IF(!(omitted & OMIT_SECURITY_GROUP), TEXT, "SecurityGroup", cluster->security_group)       \
 	X(NONEMPTY, "SourceBackupId", cluster->source_backup_id)                                   \
 	X(TEXT, "State", cluster_state_name(cluster->state))                                       \
 	X(NONEMPTY, "StateMessage", cluster->state_message)                                        \
@@ -71,9 +71,11 @@ JSON_ROW(put_certificates, CERTIFICATE_COLUMNS, const struct cluster_view *clust
 	X(TEXT, "NetworkType", cluster->dual_stack ? "DUALSTACK" : "IPV4")                         \
 	X(OBJECT, "Certificates", put_certificates, cluster,                                       \
 	    cluster->cluster_certificate && cluster->cluster_certificate[0] != '\0')               \
-	X(LIST, "TagList", EACH(cluster->n_tags), put_tag, &cluster->tags[i])                      \
+	IF(!(omitted & OMIT_TAG_LIST), LIST, "TagList", EACH(cluster->n_tags), put_tag,            \
+	    &cluster->tags[i])                                                                     \
 	X(TEXT, "Mode", cluster_mode_name(cluster->mode))
-JSON_RESOURCE(cluster_fields, output_cluster, CLUSTER_COLUMNS, const struct cluster_view *cluster)
+JSON_RESOURCE(cluster_fields, output_cluster, CLUSTER_COLUMNS, const struct cluster_view *cluster,
+    unsigned omitted)
 
 #define BACKUP_COLUMNS(X, IF)                                                                      \
 	X(TEXT, "BackupId", backup->backup_id)                                                     \

@@ -124,8 +124,7 @@ static const struct reply_node arn_and_old_policy[] = {
     {.name = "ResourceArn", .type = REPLY_STRING},
     {.name = "Policy", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},
 };
-static const struct reply_node any_policy[] = {
-    {.name = "Policy", .type = REPLY_STRING, .flags = REPLY_OPTIONAL}};
+static const struct reply_node any_policy[] = {{.name = "Policy", .type = REPLY_STRING}};
 
 static const struct api_help put_resource_policy_help = {
     .summary = "Share a backup with other accounts",
@@ -162,7 +161,7 @@ static int put_resource_policy(
 static const struct api_help get_resource_policy_help = {
     .summary = "Show the resource policy of a backup",
     .description = "Shows a backup's resource policy exactly as it was submitted. If the backup "
-		   "has no policy, the command prints nothing.",
+		   "has no policy, the Policy field is the string \"{}\".",
     .examples = {{"Show which accounts can use a backup",
 	"cloudhsmv2 get-resource-policy --resource-arn "
 	"arn:aws:cloudhsm:us-east-1:111122223333:backup/<BACKUP_ID>"}},
@@ -176,7 +175,7 @@ static int get_resource_policy(
 
 	if (rc != 0)
 		return rc;
-	json_write_optional(answer, "Policy", policy);
+	json_write_text(answer, "Policy", policy ? policy : "{}");
 	free(policy);
 	return 0;
 }

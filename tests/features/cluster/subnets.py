@@ -125,7 +125,7 @@ class DeclaredTest(Subnets):
     def test_new_clusters_use_the_declared_vpc_zones_and_security_group(self):
         self.estate.lab_command("set", "strict", "on")
         made = self.create(NEW[0], NEW[2]).answer["Cluster"]
-        self.assertEqual(self.place(made), (VPC, GROUP, {"us-east-1b": NEW[2], "us-east-1f": NEW[0]}))
+        self.assertEqual(self.place_of(made["ClusterId"]), (VPC, GROUP, {"us-east-1b": NEW[2], "us-east-1f": NEW[0]}))
         hsm = self.call("create-hsm", "--cluster-id", made["ClusterId"], "--availability-zone", "us-east-1f")
         self.assertEqual(hsm.answer["Hsm"]["SubnetId"], NEW[0])
         up = self.estate.up("second")["cluster-id"]

@@ -256,7 +256,7 @@ START_TEST(backup_has_policy)
 	works("DeleteResourcePolicy", "{\"ResourceArn\": \"%s\"}", arn);
 	ck_assert_ptr_nonnull(strstr(bytes_text(&output), "CreateCluster"));
 	works("GetResourcePolicy", "{\"ResourceArn\": \"%s\"}", arn);
-	ck_assert_str_eq(bytes_text(&output), "{}");
+	expect("Policy", "{}");
 }
 END_TEST
 
