@@ -26,9 +26,9 @@ void certificates_free(struct certificate *certificates, size_t count); /* accep
 /* The type of a certificate operation, for rate limiting. */
 enum certificate_call { CERTIFICATE_READ, CERTIFICATE_WRITE };
 /*
- * Counts one call against the cluster's rate limit, which all clients share. Returns
- * ERR_CERTIFICATE_RATE if the limit is exceeded. The limit applies only when AWS's delays are
- * simulated.
+ * Counts one call against the cluster's rate limit, which all clients share. As in Client SDK
+ * 5.18.0 and later, a throttled call is retried. Returns ERR_CERTIFICATE_RATE if the limit is still
+ * exceeded after that. The limit applies only when AWS's delays are simulated.
  */
 MUST_CHECK int certificate_count_call(
     struct connection *connection, enum certificate_call call, struct error *err);

@@ -142,8 +142,7 @@ struct result object_read(
 	    is_certificate(session, handle) ? RESULT_OK : find_key(session, handle, &key);
 
 	if (is_ok(result) && !key)
-		result = with_code(
-		    certificate_store_count_call(session, CERTIFICATE_READ), CKR_DEVICE_ERROR);
+		result = certificate_store_count_call(session, CERTIFICATE_READ);
 	if (!is_ok(result))
 		return result;
 	/*

@@ -2,6 +2,7 @@
 #include "client/private.h"
 
 #include "base/time.h"
+#include "client/fault.h"
 #include "localhsm/certificate.h"
 
 #include <inttypes.h>
@@ -19,9 +20,15 @@ static const struct {
 /*
  * Enforces the rate limit. A per-cluster setting stores when the current one-second window began,
  * and the number of calls in that window.
+ *
+ * A throttled call is retried, and succeeds if a retry falls into the next window. A library can't
+ * sleep while it holds its lock, so the retries are only calculated here. Their delays are added to
+ * *waited_ms, and the caller then waits for that long.
  */
-static int count_call(struct connection *connection, enum certificate_call call, struct error *err)
+static int count_call(struct connection *connection, enum certificate_call call,
+    unsigned *waited_ms, struct error *err)
 {
+	const int64_t limit = rates[call].calls * (int64_t)connection->n_links;
 	struct store *store = connection->client->store;
 	int64_t now = store_monotonic_now(store), first = 0, calls = 0;
 	char name[32 + RESOURCE_ID_MAX], counted[48], *value = NULL, *end;
@@ -36,12 +43,18 @@ static int count_call(struct connection *connection, enum certificate_call call,
 		calls = strtoll(end, NULL, 10);
 		free(value);
 	}
+	for (unsigned retries = 0; calls >= limit && now - first < USEC_PER_SEC; retries++) {
+		const unsigned delay = connection_retry_delay(connection, retries);
+
+		if (delay == 0)
+			return error_raise(err, ERR_CERTIFICATE_RATE);
+		*waited_ms += delay;
+		now += (int64_t)delay * USEC_PER_SEC / 1000;
+	}
 	if (now - first >= USEC_PER_SEC) {
 		first = now;
 		calls = 0;
 	}
-	if (calls >= rates[call].calls * (int64_t)connection->n_links)
-		return error_raise(err, ERR_CERTIFICATE_RATE);
 	(void)snprintf(counted, sizeof(counted), "%" PRId64 " %" PRId64, first, calls + 1);
 	return store_setting_set(store, name, counted, err);
 }
@@ -50,6 +63,7 @@ int certificate_count_call(
     struct connection *connection, enum certificate_call call, struct error *err)
 {
 	struct store *store = connection->client->store;
+	unsigned waited_ms = 0;
 	int rc;
 
 	if (!connection_has_lag(connection))
@@ -58,8 +72,9 @@ int certificate_count_call(
 	if (rc == 0)
 		rc = connection_refresh(connection, err);
 	if (rc == 0)
-		rc = count_call(connection, call, err);
-	return store_end(store, rc, err);
+		rc = count_call(connection, call, &waited_ms, err);
+	rc = store_end(store, rc, err);
+	return connection_delay(connection, waited_ms, err) != 0 ? ERR_INTERRUPTED : rc;
 }
 
 int certificate_list(struct connection *connection, struct certificate **certificates,

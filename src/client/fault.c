@@ -2,10 +2,11 @@
  * This file injects failures into client requests: throttling, lost responses, and rejected
  * changes. The failures come from 'localhsm fault', or from 'localhsm drill'.
  */
-#include "client/private.h"
+#include "client/fault.h"
 
 #include "base/guess.h"
 #include "base/leniency.h"
+#include "client/private.h"
 #include "store/rows/journal.h"
 
 #include <stdio.h>
@@ -50,6 +51,12 @@ static unsigned count_retries(const struct connection *connection)
 	return config_retries(config, connection->index) ? RETRIES : 0;
 }
 
+unsigned connection_retry_delay(const struct connection *connection, unsigned retries)
+{
+	guess_record(GUESS_THROTTLING);
+	return retries < count_retries(connection) ? FIRST_RETRY_DELAY << retries : 0;
+}
+
 static int apply_throttling(struct connection *connection, struct error *err)
 {
 	const struct ports *ports = connection->client->ports;
@@ -58,19 +65,20 @@ static int apply_throttling(struct connection *connection, struct error *err)
 		connection_record_use(connection);
 	connection->meets_faults = true;
 	for (unsigned retries = 0;; retries++) {
+		unsigned delay;
 		bool is_refused = false;
 		int rc = trigger_fault(connection, FAULT_THROTTLED, &is_refused, err);
 
 		if (rc != 0 || !is_refused)
 			return rc;
-		guess_record(GUESS_THROTTLING);
 		ports_log(ports, LOG_LEVEL_ERROR,
 		    "cloudhsm_provider::hsm1::hsm_connection::e2e_encryption::error",
 		    "Failed to prepare E2E response. Error: Received error response code from "
 		    "Server. Response Code: 187");
-		if (retries == count_retries(connection))
+		delay = connection_retry_delay(connection, retries);
+		if (delay == 0)
 			return error_raise(err, ERR_THROTTLED);
-		rc = connection_delay(connection, FIRST_RETRY_DELAY << retries, err);
+		rc = connection_delay(connection, delay, err);
 		if (rc != 0)
 			return rc;
 	}

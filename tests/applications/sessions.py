@@ -375,10 +375,10 @@ class SessionTest(unittest.TestCase):
         made = session.create(template)
         self.estate.lab_command("set", "lag", "realistic")
         label = ck.template({ck.LABEL: "label"})
-        for served, code, call in (
-                (2, ck.FUNCTION_FAILED, lambda: session.call("C_SetAttributeValue", made, label, 1)),
-                (20, ck.DEVICE_ERROR, lambda: session.call("C_GetAttributeValue", made, label, 1)),
-                (20, ck.FUNCTION_FAILED, lambda: session.find({ck.CLASS: 1}))):
+        for served, call in (
+                (2, lambda: session.call("C_SetAttributeValue", made, label, 1)),
+                (20, lambda: session.call("C_GetAttributeValue", made, label, 1)),
+                (20, lambda: session.find({ck.CLASS: 1}))):
             self.estate.lab_command("clock", "advance", "--by", "1s")
             for _ in range(served):
                 call()
@@ -390,10 +390,16 @@ class SessionTest(unittest.TestCase):
                     call()
                 self.assertLessEqual(500, served * (time.monotonic() - begin + 2))
             except ck.Refused as refusal:
-                self.assertEqual(hex(code), hex(refusal.code))
+                self.assertEqual(hex(ck.FUNCTION_FAILED), hex(refusal.code))
         self.assertEqual([], session.find({ck.CLASS: 3, ck.LABEL: "keys do not count"}))
         self.assertIn("Too many requests to the certificate storage",
                       self.estate.shell('cat "$LOCALHSM_CLIENT"/run/cloudhsm-pkcs11.log*').stdout)
+
+        # The retries last 350 ms, so a throttled call in the last 300 ms of a second succeeds in the next second.
+        self.estate.lab_command("clock", "advance", "--by", "1s")
+        for pause in 0, 0, 0.7:
+            time.sleep(pause)
+            session.call("C_SetAttributeValue", made, label, 1)
 
     # Tests for changes that other processes make
 
