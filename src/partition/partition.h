@@ -851,11 +851,14 @@ MUST_CHECK int partition_use_cipher(const struct partition *partition,
     enum key_purpose purpose, uint64_t handle, struct key_use **use, struct error *err);
 /*
  * Derives 'length' bytes of key material from the key 'handle'. Fails if the session can't use the
- * key, or with an error from crypto_derive().
+ * key, or with an error from crypto_derive(). If 'derived' isn't NULL, it is the key that will
+ * receive the material. As PKCS #11 requires, that key remains always-sensitive or
+ * never-extractable only if the base key is.
  */
 MUST_CHECK int partition_derive(const struct partition *partition,
     const struct partition_session *session, const struct derive_parameters *parameters,
-    uint64_t handle, size_t length, struct secret *material, struct error *err);
+    uint64_t handle, size_t length, struct secret *material, struct key_view *derived,
+    struct error *err);
 /* Returns ERR_KEY_NOT_PERMITTED if the key's attributes don't allow the operation. */
 MUST_CHECK int partition_check_use(
     enum key_purpose purpose, const struct key_view *key, struct error *err);

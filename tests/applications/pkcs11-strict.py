@@ -13,12 +13,13 @@ import unittest
 import cryptoki as ck
 import pkcs11_case as p
 from cryptoki import Mechanism, buffer
-from lab import PASSWORD
+from lab import ALICE, PASSWORD
 from leniency_list import LENIENCIES
 
 PARAMETER = ck.MECHANISM_PARAM_INVALID
 COUNTER, LENGTH = p.words(32), p.words(1, 32)
 KDF_NULL, ECDSA_SHA256, SHA_1_HMAC = 1, 0x1044, 0x221
+NEVER_EXTRACTABLE, ALWAYS_SENSITIVE, LOCAL = 0x164, 0x165, 0x163
 DEFAULT_IV = b"\xa6" * 8
 
 
@@ -124,6 +125,19 @@ class FipsTest(StrictCase):
                 self.assertEqual(b"\1", self.session.get(key, ck.SENSITIVE))
                 self.refuses(ck.ATTRIBUTE_VALUE_INVALID, "sensitive", lambda: derive({ck.SENSITIVE: False}))
 
+    def test_a_derived_key_inherits_the_history_of_its_base_key(self):
+        template = {**p.AES_KEY, ck.DERIVE: True, ck.EXTRACTABLE: False}
+        imported = self.session.create({**template, ck.VALUE: bytes(32)})
+        protected, extractable = (self.session.generate(p.AES_GEN, {**template, ck.VALUE_LEN: 32, ck.EXTRACTABLE: flag})
+                                  for flag in (False, True))
+        for base, is_extractable, expected in ((protected, False, {LOCAL, ALWAYS_SENSITIVE, NEVER_EXTRACTABLE}),
+                                               (protected, True, {LOCAL, ALWAYS_SENSITIVE}),
+                                               (extractable, False, {LOCAL, ALWAYS_SENSITIVE}),
+                                               (imported, False, {LOCAL})):
+            key = self.derive(p.kdf((1, COUNTER)), base, {ck.EXTRACTABLE: is_extractable})
+            self.assertEqual(expected, {flag for flag in (LOCAL, ALWAYS_SENSITIVE, NEVER_EXTRACTABLE)
+                                        if self.session.get(key, flag) == b"\1"})
+
     def test_public_key_template_can_set_extractable_only_to_true(self):
         self.strict("on")
         for mechanism, size in ((p.RSA_GEN, {ck.MODULUS_BITS: 2048, ck.PUBLIC_EXPONENT: b"\1\0\1"}),
@@ -220,6 +234,18 @@ class NoKeyValidationAtInitTest(p.Pkcs11Case):
         self.assertEqual(ck.KEY_HANDLE_INVALID, self.session.ask("C_SignInit", ctypes.byref(Mechanism(p.CMAC)), 5))
         sealed = self.session.run("Encrypt", Mechanism(p.CBC_PAD, bytes(16)), self.key, b"data")
         self.assertEqual(b"data", self.session.run("Decrypt", Mechanism(p.CBC_PAD, bytes(16)), self.key, sealed))
+
+
+class Hsm1Test(StrictCase):
+    RECIPE = "hsm1"
+
+    def test_a_key_derived_from_an_extractable_key_can_be_replicated(self):
+        """The key isn't never-extractable, but that doesn't mean that it was changed, which hsm1.medium forbids."""
+        source = self.estate.clusters["source"]
+        clone = self.estate.lab_command("up", "--clone-of", source, "--name", "copy", "--hsm-type", "hsm1.medium").data
+        self.derive(p.kdf((1, COUNTER)), more={ck.TOKEN: True, ck.LABEL: "derived", ck.EXTRACTABLE: False})
+        self.estate.ask("key", "replicate", "--filter", "attr.label=derived", "--source-cluster-id", source,
+                        "--destination-cluster-id", clone["cluster-id"], as_user=ALICE)
 
 
 if __name__ == "__main__":

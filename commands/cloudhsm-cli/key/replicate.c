@@ -62,7 +62,10 @@ const struct command command_key_replicate = {
 	"run the command again.\n\n"
 	"An hsm1.medium cluster rejects keys that only hsm2m.medium supports. These are ML-DSA "
 	"keys, RSA keys with derive=true, and keys that were changed to extractable=false after "
-	"they were generated. An hsm1.medium cluster can store up to 3,300 keys.",
+	"they were generated. If the source is an hsm2m.medium cluster, localhsm also rejects a "
+	"derived key whose 'extractable' and 'never-extractable' attributes are both false, "
+	"because that key looks as if it had been changed. An hsm1.medium cluster can store up to "
+	"3,300 keys.",
     OPTIONS(options),
     EXAMPLES({
 	{"Copy a key to a clone of its cluster",

@@ -91,8 +91,9 @@ int key_extract(
 	return rc;
 }
 
-int key_derive_material(struct connection *connection, const struct derive_parameters *parameters,
-    uint64_t base, uint64_t length, struct secret *material, struct error *err)
+static int derive(struct connection *connection, const struct derive_parameters *parameters,
+    uint64_t base, uint64_t length, struct secret *material, struct key_view *derived,
+    struct error *err)
 {
 	struct selected_key selected;
 	struct hsm_link *link;
@@ -101,9 +102,15 @@ int key_derive_material(struct connection *connection, const struct derive_param
 	if (rc)
 		return rc;
 	rc = partition_derive(&link->partition, &link->session, parameters, selected.handle,
-	    (size_t)length, material, err);
+	    (size_t)length, material, derived, err);
 	connection_end_read(connection);
 	return rc;
+}
+
+int key_derive_material(struct connection *connection, const struct derive_parameters *parameters,
+    uint64_t base, uint64_t length, struct secret *material, struct error *err)
+{
+	return derive(connection, parameters, base, length, material, NULL, err);
 }
 
 int key_derive_secret(struct connection *connection, const struct derive_parameters *parameters,
@@ -119,8 +126,7 @@ int key_derive_secret(struct connection *connection, const struct derive_paramet
 	rc = make_prepare(connection, KEY_GENERATED, &kind, template, &key, err);
 	key.is_derived = true;
 	if (!rc)
-		rc =
-		    key_derive_material(connection, parameters, base, length_bytes, &material, err);
+		rc = derive(connection, parameters, base, length_bytes, &material, &key.view, err);
 	if (!rc && type == KEY_DES3)
 		crypto_set_des_parity(&material);
 	if (!rc)

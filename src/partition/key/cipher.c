@@ -126,8 +126,10 @@ static int check_base(
 
 int partition_derive(const struct partition *partition, const struct partition_session *session,
     const struct derive_parameters *parameters, uint64_t handle, size_t length,
-    struct secret *material, struct error *err)
+    struct secret *material, struct key_view *derived, struct error *err)
 {
+	const uint64_t inherited =
+	    ATTRIBUTE_BIT(ATTR_ALWAYS_SENSITIVE) | ATTRIBUTE_BIT(ATTR_NEVER_EXTRACTABLE);
 	struct key_object key;
 	const struct approve_request request = {.permission = PERMIT_SIGN, .key = &key};
 	int rc;
@@ -149,6 +151,8 @@ int partition_derive(const struct partition *partition, const struct partition_s
 		rc = leniency_check(LENIENCY_SHARED_DERIVE, err);
 	if (rc == 0)
 		rc = crypto_derive(&key.material, parameters, length, material, err);
+	if (rc == 0 && derived)
+		derived->flags &= key.view.flags | ~inherited;
 	key_object_done(&key);
 	return rc;
 }

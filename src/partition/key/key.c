@@ -79,6 +79,7 @@ int partition_token_key_load(
 		rc = key_object_read(&plain, key, err);
 	secret_done(&plain);
 	if (!rc) {
+		key->is_from_hsm1 = partition->row.type == HSM_TYPE_HSM1_MEDIUM;
 		row.sharees = sharees;
 		rc = partition_key_check_row(&row, partition->row.lineage, key, err);
 		if (rc)

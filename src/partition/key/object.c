@@ -34,6 +34,7 @@ int key_object_copy(struct key_object *to, const struct key_object *from, struct
 	memcpy(to->lineage, from->lineage, sizeof(to->lineage));
 	to->is_imported = from->is_imported;
 	to->is_derived = from->is_derived;
+	to->is_from_hsm1 = from->is_from_hsm1;
 	rc = key_view_copy(&to->view, &from->view, err);
 	if (rc == 0 && secret_copy(&to->material, &from->material))
 		rc = error_raise(err, ERR_MEMORY);

@@ -22,6 +22,7 @@ struct key_object {
 	struct bytes wrap_template, unwrap_template; /* see conditions.h */
 	/* While the key is being made; not stored. */
 	bool wants_unique_id, is_imported, is_derived;
+	bool is_from_hsm1; /* True if the key was loaded from an hsm1.medium HSM. Not stored. */
 };
 
 void key_object_init(struct key_object *key);

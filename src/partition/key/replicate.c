@@ -53,8 +53,9 @@ static int check_place(const struct partition *partition, const struct key_objec
  * its own cannot be so, or not any more.
  */
 static int check_changes(
-    const struct partition *partition, const struct key_view *key, struct error *err)
+    const struct partition *partition, const struct key_object *object, struct error *err)
 {
+	const struct key_view *key = &object->view;
 	const struct partition_row *row = &partition->row;
 	int64_t now = store_now(partition->store);
 	bool was_closed = key->class != KEY_CLASS_PUBLIC && key_view_flag(key, ATTR_LOCAL) &&
@@ -63,7 +64,8 @@ static int check_changes(
 	bool derives = key->type == KEY_RSA && key_view_flag(key, ATTR_DERIVE);
 	const char *subject = NULL;
 
-	if (was_closed && !policy_allows(row, POLICY_SET_EXTRACTABLE, now))
+	/* On hsm1.medium, only a derived key can have the attributes of a key that was changed. */
+	if (was_closed && !object->is_from_hsm1 && !policy_allows(row, POLICY_SET_EXTRACTABLE, now))
 		subject = "A key that was extractable when it was made";
 	else if (derives && !policy_allows(row, POLICY_SET_DERIVE_RSA, now))
 		subject = "An RSA key with derive=true";
@@ -87,7 +89,7 @@ static int check_new(const struct partition *partition, const struct key_object 
 {
 	const struct key_counts one = {
 	    .total = 1, .asymmetric = key->view.class != KEY_CLASS_SECRET};
-	int rc = check_changes(partition, &key->view, err);
+	int rc = check_changes(partition, key, err);
 
 	return rc != 0 ? rc : partition_check_limits(partition, present, &one, err);
 }
@@ -162,6 +164,7 @@ int partition_unmask(struct partition *partition, struct partition_session *sess
 	key_object_init(&key);
 	if (rc == 0)
 		rc = key_object_read(&plain, &key, err);
+	key.is_from_hsm1 = true; /* Only Client SDK 3 writes masked objects to files. */
 	if (rc == ERR_ESTATE_ALTERED ||
 	    (rc == 0 && memcmp(partition->row.lineage, key.lineage, sizeof(key.lineage)) != 0))
 		rc = error_raise(err, ERR_MASKED_OBJECT);

@@ -48,7 +48,7 @@ static int derive(const struct partition_session *who, const struct derive_param
     uint64_t handle)
 {
 	struct secret material = SECRET_INIT;
-	int rc = partition_derive(&hsm, who, parameters, handle, 16, &material, &err);
+	int rc = partition_derive(&hsm, who, parameters, handle, 16, &material, NULL, &err);
 
 	ck_assert_uint_eq(material.len, rc == 0 ? 16 : 0);
 	secret_done(&material);
