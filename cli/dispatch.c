@@ -127,6 +127,8 @@ static int refuse(struct shell *shell, const struct words *words, const struct p
 
 	record_refusal(shell, bytes_failed(&message) ? "" : bytes_text(&message) + start);
 	write_error(shell, parsed->path, &message);
+	if (parsed->usage.fault == USAGE_VALUE_MISSING && parsed->usage.option->missing_value_hint)
+		context_hint(&shell->context, parsed->usage.option->missing_value_hint);
 	bytes_done(&message);
 	return status;
 }

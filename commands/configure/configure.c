@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "base/leniency.h"
+#include "base/text.h"
 #include "cli/args.h"
 #include "commands/common/complete-place.h"
 #include "commands/common/complete.h"
@@ -12,6 +13,10 @@
 #include <arpa/inet.h>
 #include <stdlib.h>
 #include <string.h>
+
+#define ADDRESS_HINT                                                                               \
+	"Wait until the HSM is active, and then read its address from the EniIp field of "         \
+	"describe-clusters. On AWS and in strict mode, create-hsm doesn't return the address."
 
 enum option {
 	OPT_ADDRESSES,
@@ -178,7 +183,10 @@ static int check_address(const char *address, struct error *err)
 				      "0123456789.-";
 	struct in6_addr v6;
 
-	if (address[0] && strspn(address, allowed) == strlen(address))
+	if (address[0] == '\0')
+		return error_raise(err, ERR_USAGE,
+		    "invalid value '' for '-a <HSM_ENI_IP>...'\n\n  tip: " ADDRESS_HINT);
+	if (strspn(address, allowed) == strlen(address))
 		return 0;
 	if (inet_pton(AF_INET6, address, &v6) == 1)
 		return 0;
@@ -316,6 +324,18 @@ static int set_options(struct config *config, const struct args *args, struct er
 	return rc;
 }
 
+/* The AWS CLI and jq print these words for a missing field. Both are valid host names. */
+static void report_missing_address(struct command_context *context, const struct args *args)
+{
+	size_t count;
+	const char *const *addresses = args_list(args, OPT_ADDRESSES, &count);
+
+	if (text_is_among("None", addresses, count) || text_is_among("null", addresses, count))
+		context_report_mistake(context,
+		    "The value of -a is 'None' or 'null', which a query prints if it finds "
+		    "nothing. " ADDRESS_HINT);
+}
+
 static int run(struct command_context *context, const struct args *args, struct reply *reply UNUSED,
     struct error *err)
 {
@@ -326,6 +346,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	 */
 	if (config_cluster_count(app->host.config) > 1)
 		return error_raise(err, ERR_CONFIG_SEVERAL);
+	report_missing_address(context, args);
 	rc = check_file_options(context, args, err);
 	if (rc == 0)
 		rc = set_cluster(app, args, err);

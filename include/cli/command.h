@@ -156,6 +156,7 @@ struct option_spec {
 	 * such option that doesn't have a value yet.
 	 */
 	const char *positional;
+	const char *missing_value_hint; /* Says where to find the value. May be NULL. */
 };
 
 /* Initializes the fields of an enum option from an array of choices. */

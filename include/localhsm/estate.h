@@ -131,6 +131,9 @@ const char *estate_chosen_region(const struct estate *estate);
  */
 MUST_CHECK int estate_region_of(
     struct estate *estate, const char *cluster_id, char region[REGION_MAX + 1], struct error *err);
+/* Like estate_region_of(), but finds the Region of a backup. */
+MUST_CHECK int estate_region_of_backup(
+    struct estate *estate, const char *id_or_arn, char region[REGION_MAX + 1], struct error *err);
 /* Returns the supported Region at 'index', or NULL past the end. The first is "us-east-1". */
 const char *estate_region_at(size_t index);
 /*

@@ -246,15 +246,16 @@ class HintTest(LabTest):
             with self.subTest(key):
                 self.follow_script(key, script)
 
-    def approve(self, key, line, option, values):
+    def approve(self, key, line, option, service):
         """Follows the hint to get quorum approval for 'line', from alice and bob or from two admins."""
         role, *names = ("admin", "admin", "officer1") if key == "QUORUM_REQUIRED" else ("crypto-user", "alice", "bob")
         with lab.LiveSession(self.estate, env=DETAIL) as session:
             session.must(LOGIN_ADMIN if role == "admin" else LOGIN_ALICE)
             error = session.ask(line)["error"]
-            self.assertEqual((error["name"], error["hint"]), (key.split()[0], advice.hints()[key][1]))
+            hint = advice.hints()[key][1].replace("<SERVICE>", service)
+            self.assertEqual((error["name"], error["hint"]), (key.split()[0], hint))
             self.assertIn(option, error["hint"])
-            (_, step), (_, sign) = self.steps_of(error["hint"], CLI, {"<FILE>": "token", **values})
+            (_, step), (_, sign) = self.steps_of(error["hint"], CLI, {"<FILE>": "token", "<FILTER>": "attr.label=k"})
             session.must(step)
             for name, refusal in zip(names, ("QUORUM_NO_SIGNATURES", "QUORUM_TOO_FEW")):
                 error = session.ask(f"{line} {option} token")["error"]
@@ -274,14 +275,37 @@ class HintTest(LabTest):
         self.must(CLI, [LOGIN_ALICE, AES + " --share-crypto-users bob --manage-key-quorum-value 2 "
                         "--use-key-quorum-value 2", AES.replace("label k", "label w") + " --attributes wrap=true",
                         "logout", LOGIN_ADMIN, "quorum token-sign set-quorum-value --service user --value 2"], {})
-        key = {"<FILTER>": "attr.label=k", "<SERVICE>": "key-management"}
-        self.approve("QUORUM_REQUIRED", CREATE.replace("create", "change-password"), "--approval",
-                     {"<SERVICE>": "user"})
+        self.approve("QUORUM_REQUIRED", CREATE.replace("create", "change-password"), "--approval", "user")
         self.approve("QUORUM_FAILED", "key set-attribute --filter attr.label=k --name encrypt --value true",
-                     "--approval", key)
+                     "--approval", "key-management")
         self.approve("QUORUM_FAILED cloudhsm-cli TWO_APPROVALS",
                      "key wrap aes-zero-pad --payload-filter attr.label=k --wrapping-filter attr.label=w",
-                     "--payload-approval", key)
+                     "--payload-approval", "key-management")
+
+    def summary_of(self, line):
+        """Returns what 'localhsm run' says about a shell command whose own output is discarded."""
+        return self.estate.run("localhsm", "run", "--network", "--", "sh", "-c", f"{line} >/dev/null 2>&1").stderr
+
+    def test_a_missing_address_is_traced_to_describe_clusters(self):
+        self.estate = self.lab.estate("hsm2m")
+        for value in "None", "null", "''", "":
+            with self.subTest(value):
+                self.assertIn("EniIp field of describe-clusters", self.summary_of(f"configure-cli -a {value}"))
+        self.assertEqual("", self.summary_of("configure-cli -a 10.0.1.4"))
+
+    def test_a_resource_in_another_region_is_located(self):
+        self.estate = self.lab.estate("hsm2m")
+        backup = self.estate.lab_command("cloudhsmv2", "describe-backups").answer["Backups"][0]
+        add_region = "is in Region us-east-1, so add --region us-east-1."
+        for line, hint in (
+                ("list-tags --resource-id {ClusterId}", f"The cluster {add_region}"),
+                ("list-tags --resource-id {BackupId}", f"The backup {add_region}"),
+                ("delete-backup --backup-id {BackupId}", f"The backup {add_region}"),
+                ("get-resource-policy --resource-arn {BackupArn}", f"The backup {add_region}"),
+                ("create-cluster --hsm-type hsm2m.medium --mode FIPS --subnet-ids subnet-0000000000000091a "
+                 "--source-backup-id {BackupId}", "The backup is in Region us-east-1. Run copy-backup-to-region")):
+            with self.subTest(line):
+                self.assertIn(hint, self.summary_of(f"localhsm cloudhsmv2 {line.format(**backup)} --region eu-west-1"))
 
     def hint_for(self, session, line, *signers):
         """Runs 'line' with an approval, and returns the error's hint. Each signer is (name, role, key file's owner)."""

@@ -196,19 +196,28 @@ static int call_and_show(const struct app *app, const struct aws_request *reques
 /* The service says that there is no such thing, and not where it has looked. */
 static void explain_region(struct command_context *context, const struct json *input)
 {
+	static const char *const id_fields[] = {
+	    "ClusterId", "BackupId", "SourceBackupId", "ResourceId", "ResourceArn"};
 	struct app *app = context->app;
-	const struct json *id = json_member(input, "ClusterId");
+	const char *id = NULL, *noun = "cluster";
 	char region[REGION_MAX + 1] = "";
 	struct error ignored = ERROR_INIT;
 	struct bytes text = BYTES_INIT;
 
-	id = id ? id : json_member(input, "ResourceId");
-	if (id && estate_region_of(app->host.estate, json_string(id), region, &ignored) != 0)
-		region[0] = '\0';
+	for (size_t i = 0; i < ARRAY_LENGTH(id_fields) && !id; i++)
+		id = json_string(json_member(input, id_fields[i]));
+	if (id && estate_region_of(app->host.estate, id, region, &ignored) == 0 && !region[0] &&
+	    estate_region_of_backup(app->host.estate, id, region, &ignored) == 0)
+		noun = "backup";
 	bytes_append_format(&text, "The request was sent to Region %s.", app->aws.region);
-	if (region[0] && strcmp(region, app->aws.region) != 0)
-		bytes_append_format(
-		    &text, " The cluster is in Region %s, so add --region %s.", region, region);
+	if (region[0] && strcmp(region, app->aws.region) != 0) {
+		bytes_append_format(&text, " The %s is in Region %s", noun, region);
+		/* A new cluster's subnets tie the request to its Region. */
+		if (json_member(input, "SourceBackupId"))
+			bytes_append_text(&text, ". Run copy-backup-to-region, and use the copy.");
+		else
+			bytes_append_format(&text, ", so add --region %s.", region);
+	}
 	context_explain(context, bytes_text(&text));
 	bytes_done(&text);
 }

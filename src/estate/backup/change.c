@@ -30,6 +30,24 @@ static int check_arn(struct estate *estate, const char *text, struct error *err)
 	return rc;
 }
 
+int estate_region_of_backup(
+    struct estate *estate, const char *id_or_arn, char region[REGION_MAX + 1], struct error *err)
+{
+	const char *slash = strrchr(id_or_arn, '/');
+	struct backup_row row;
+	bool found = false;
+	int rc = store_begin_read(estate->store, err);
+
+	region[0] = '\0';
+	if (rc != 0)
+		return rc;
+	rc = store_backup_get(estate->store, slash ? slash + 1 : id_or_arn, &row, &found, err);
+	store_end_read(estate->store);
+	if (rc == 0 && found && row.state != BACKUP_DELETED)
+		memcpy(region, row.region, sizeof(row.region));
+	return rc;
+}
+
 /* Of the chosen region, and not gone for good. */
 int estate_find_backup(
     struct estate *estate, const char *id_or_arn, struct backup_row *row, struct error *err)

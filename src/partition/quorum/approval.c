@@ -53,6 +53,14 @@ static bool is_for(
 	return token->service == service && token->handle == (key ? key->view.reference : 0);
 }
 
+/* Appends the default hint of the error 'rc', which explains how to get an approval for 'service'.
+ */
+static void advise_token(enum quorum_service service, int rc, struct error *err)
+{
+	error_add_hint(err, error_hint((enum error_code)rc));
+	error_fill(err, PLACEHOLDER_SERVICE, quorum_service_name(service));
+}
+
 static int check_token(const struct partition *partition, const struct partition_session *session,
     enum quorum_service service, const struct key_object *key,
     const struct quorum_approval *approval, struct error *err)
@@ -82,7 +90,7 @@ static int check_token(const struct partition *partition, const struct partition
 		rc = error_raise(err, key ? ERR_QUORUM_FAILED : ERR_QUORUM_REQUIRED);
 		error_advise(err, "The token is for another %s. This request needs one for %s. ",
 		    token.service == service ? "key" : "service", quorum_service_name(service));
-		error_add_hint(err, error_hint((enum error_code)rc));
+		advise_token(service, rc, err);
 		return rc;
 	}
 	if (!partition_token_expired(partition, &token))
@@ -274,9 +282,11 @@ int partition_check_approval(const struct partition *partition,
 	const struct approval_signature *refused = NULL;
 	int rc;
 
-	if (!approval)
-		return advise_approvers(partition, key, required, NULL,
-		    error_raise(err, key ? ERR_QUORUM_FAILED : ERR_QUORUM_REQUIRED), err);
+	if (!approval) {
+		rc = error_raise(err, key ? ERR_QUORUM_FAILED : ERR_QUORUM_REQUIRED);
+		advise_token(service, rc, err);
+		return advise_approvers(partition, key, required, NULL, rc, err);
+	}
 	if (approval->is_held)
 		return partition_held_check(
 		    partition, session, service, key ? key->view.reference : 0, approval, err);
