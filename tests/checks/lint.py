@@ -29,6 +29,9 @@ TIDY = ["clang-tidy", "--quiet",
         "--extra-arg=-ftrivial-auto-var-init=uninitialized", "--extra-arg=-Wno-unknown-warning-option"]
 # A fifteenth of the analyzer's usual steps for each function, which takes a quarter of the time.
 SHORT_ANALYSIS = [f"--extra-arg={word}" for word in ("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=15000")]
+# The linters spend much of their time on allocating memory. Turn off the filling of memory that Meson requests for
+# every test, and let glibc use huge pages and keep more freed blocks.
+FAST_MALLOC = {"MALLOC_PERTURB_": "0", "GLIBC_TUNABLES": "glibc.malloc.hugetlb=1:glibc.malloc.tcache_count=4000"}
 # Other versions lay out the same code differently.
 FORMAT_VERSION = 14
 SKIPPED = 77
@@ -115,7 +118,8 @@ LINTERS = {linter.__name__.replace("_", "-"): linter
 
 
 def findings(command):
-    done = subprocess.run(command, cwd=tree.ROOT, capture_output=True, check=False, encoding="utf-8")
+    done = subprocess.run(command, cwd=tree.ROOT, env=os.environ | FAST_MALLOC, capture_output=True, check=False,
+                          encoding="utf-8")
     return (done.stdout + done.stderr).strip() or (done.returncode and f"{command}: status {done.returncode}")
 
 

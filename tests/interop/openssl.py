@@ -5,6 +5,7 @@ import os
 import subprocess
 
 import lab
+import rsa_keys
 
 # The initial value of RFC 3394, section 2.2.3.1, and the one of RFC 5649, section 3, as `openssl enc` wants them.
 KW_IV = "A6" * 8
@@ -60,8 +61,7 @@ class OpenSsl:
 
     def make_rsa(self, name, bits=2048):
         """A key pair: name.pem and name-public.pem."""
-        self.run("genpkey", "-quiet", "-algorithm", "RSA", "-pkeyopt", f"rsa_keygen_bits:{bits}",
-                 "-out", f"{name}.pem")
+        rsa_keys.write(os.path.join(self.directory, f"{name}.pem"), bits)
         self.run("pkey", "-in", f"{name}.pem", "-pubout", "-out", f"{name}-public.pem")
 
     def make_ec(self, name, curve):

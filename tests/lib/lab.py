@@ -148,14 +148,23 @@ class Lab:
         for program in programs:
             shutil.copy2(program, self.bin)
         if python := os.environ.get("LOCALHSM_TEST_PYTHON"):
-            self._choose_runbook_python(python)
+            # Only the runbook's launcher passes the options -I and -S.
+            self._wrap_python(f'"-I -S "*) exec {shlex.quote(python)} "$@"')
 
-    def _choose_runbook_python(self, python):
-        """Makes every runbook use this interpreter. Other scripts keep the tests' Python, which has their packages."""
+    def cache_runbook_bytecode(self):
+        """Makes the runbook start faster, unless LOCALHSM_TEST_PYTHON has chosen its interpreter."""
+        if os.environ.get("LOCALHSM_TEST_PYTHON"):
+            return
+        directory = os.path.join(self.prefix, "bytecode")
+        os.mkdir(directory)
+        options = "-I -S -B -X utf8"  # These are the options in scripts/migrate/launcher.sh.
+        command = shlex.join([sys.executable, *options.split(), str(ROOT / "tests/lib/runbook_bytecode.py"), directory])
+        self._wrap_python(f'"{options} -c "*) shift 6; exec {command} "$@"')
+
+    def _wrap_python(self, clause):
+        """Installs a python3 that applies a shell 'case' clause to its arguments, or else runs the tests' Python."""
         wrapper = pathlib.Path(self.program("python3"))
-        # Only the runbook's launcher passes the options -I and -S.
-        wrapper.write_text(f'#!/bin/sh\n[ "${{1-}} ${{2-}}" != "-I -S" ] || exec {shlex.quote(python)} "$@"\n'
-                           f'exec {shlex.quote(sys.executable)} "$@"\n')
+        wrapper.write_text(f'#!/bin/sh\ncase $* in {clause} ;; esac\nexec {shlex.quote(sys.executable)} "$@"\n')
         wrapper.chmod(0o755)
 
     def __enter__(self):

@@ -14,6 +14,7 @@ import time
 import unittest
 
 import recipes
+import rsa_keys
 from asker import Asker
 from lab import PASSWORD, Lab, LabTest
 
@@ -47,7 +48,7 @@ class KeyPair:
     def __init__(self, folder, name, bits=2048):
         self.private = os.path.join(folder, f"{name}.key")
         self.public = os.path.join(folder, f"{name}.pub")
-        openssl("genrsa", "-out", self.private, str(bits))
+        rsa_keys.write(self.private, bits)
         openssl("rsa", "-in", self.private, "-outform", "PEM", "-pubout", "-out", self.public)
 
     def sign(self, digest):

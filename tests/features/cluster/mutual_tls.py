@@ -6,6 +6,7 @@ import os
 import shutil
 
 import lab
+import rsa_keys
 import signing
 from lab import ADMIN, ALICE, LOGIN_ADMIN, LOGIN_ALICE, PASSWORD
 from signing import BAD_SIGNATURE, DISCONNECTED, NEEDS_QUORUM, Member, SharedLab, openssl
@@ -45,12 +46,12 @@ class Shop:
         self.folder = folder
         os.makedirs(folder)
         # By the guide: a root of RSA-4096 for 25 years. Others are made of keys that take less time.
-        self.key("root", "-algorithm", "RSA", "-pkeyopt", "rsa_keygen_bits:4096")
+        rsa_keys.write(self.path("root.key"), 4096)
         self.root("root")
         for name in "other", "third":
             self.key(name)
             self.root(name)
-        self.key("client", "-algorithm", "RSA", "-pkeyopt", "rsa_keygen_bits:2048")
+        rsa_keys.write(self.path("client.key"), 2048)
         self.signed("client", "client", "root", "1826")
         self.chain("ssl-client.pem", "client", "root")
 

@@ -153,6 +153,11 @@ class Trial:
 class InterferenceTest(lab.LabTest):
     accounts, baselines = {}, {}
 
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.lab.cache_runbook_bytecode()
+
     def start_trial(self, method):
         if method not in self.accounts:
             self.accounts[method] = Account(self.lab, method)

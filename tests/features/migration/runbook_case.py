@@ -120,6 +120,11 @@ class RunbookTest(LabTest):
     strict, lag = "off", None
     other = None  # The ID of a preexisting second cluster that isn't a clone, if the test has one.
 
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.lab.cache_runbook_bytecode()
+
     def make_estate(self, inventory=None, directory=None):
         """Creates an estate with a twin of the cluster in 'inventory', or in the saved 'directory'."""
         self.estate = estate = lab.Estate(self.lab, f"estate{len(os.listdir(self.lab.dir))}")

@@ -36,6 +36,11 @@ def kind_of(verdict):
 class VerdictTest(lab.LabTest):
     estates = {}
 
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.lab.cache_runbook_bytecode()
+
     def make_world(self, story):
         if story.source not in self.estates:
             self.estates[story.source] = worlds.prepare(self.lab, story.source)
