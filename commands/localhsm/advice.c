@@ -8,6 +8,7 @@
 #include "cli/command.h"
 #include "commands/common/annotate.h"
 #include "localhsm/cluster-name.h"
+#include "localhsm/config-hints.h"
 #include "localhsm/config.h"
 #include "localhsm/estate.h"
 #include "localhsm/snapshot.h"
@@ -29,12 +30,23 @@ static bool is_gone(struct estate *estate, const char *cluster_id)
 	       !there;
 }
 
+/* Returns true if the estate has no record of a cluster, not even of its deletion. */
+static bool is_unknown(struct estate *estate, const char *cluster_id)
+{
+	struct error ignored = ERROR_INIT;
+	bool known = true;
+
+	return *cluster_id && estate_knows_cluster(estate, cluster_id, &known, &ignored) == 0 &&
+	       !known;
+}
+
 void advise_several(struct command_context *context, struct estate *estate,
     const struct config *config, size_t before)
 {
 	size_t count = advice_count_clusters(config);
 	struct bytes text = BYTES_INIT, lines = BYTES_INIT, removals = BYTES_INIT;
 	struct cluster_names names = {.count = 0};
+	bool has_unknown = false;
 
 	if (count < 2 || count <= before)
 		return;
@@ -47,6 +59,7 @@ void advise_several(struct command_context *context, struct estate *estate,
 		const char *id = config_cluster_id(config, i);
 		struct bytes *list = is_gone(estate, id) ? &removals : &lines;
 
+		has_unknown = has_unknown || is_unknown(estate, id);
 		bytes_append_text(list, "\n  ");
 		if (list == &removals)
 			quoted_append_words(list, "configure-cli", "remove-cluster");
@@ -61,8 +74,10 @@ void advise_several(struct command_context *context, struct estate *estate,
 	if (removals.len > 0)
 		bytes_append_format(&lines,
 		    "\n"
-		    "The other configured clusters no longer exist. To remove them, run%s",
+		    "The other configured clusters aren't in this estate. To remove them, run%s",
 		    bytes_text(&removals));
+	if (has_unknown)
+		bytes_append_text(&lines, "\n" CONFIG_OTHER_ESTATE_HINT ".");
 	context_warn_lines_after(context, bytes_text(&text), bytes_text(&lines));
 	bytes_done(&removals);
 	bytes_done(&lines);

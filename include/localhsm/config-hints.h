@@ -11,6 +11,14 @@ struct config;
 struct hint_reader;
 
 /*
+ * Follows the advice to remove or replace a configured cluster that the estate has no record of.
+ * That advice would break the configuration for the estate that does have the cluster.
+ */
+#define CONFIG_OTHER_ESTATE_HINT                                                                   \
+	"If this configuration belongs to another estate, leave it unchanged, and correct "        \
+	"LOCALHSM_CLIENT or LOCALHSM_HOME instead"
+
+/*
  * Determines which tool, such as configure-pkcs11, manages the configuration file 'file', so that
  * error messages can recommend that tool. The tool is stored in reader->component. If no tool
  * manages the file, its path is stored in reader->foreign_config instead.

@@ -54,6 +54,12 @@ static struct known_cluster look_up(struct client *client, const char *cluster_i
 	return known;
 }
 
+/* Returns true if the estate has no record of a cluster, not even of its deletion. */
+static bool is_unknown(struct client *client, const char *cluster_id)
+{
+	return *cluster_id && look_up(client, cluster_id).region[0] == '\0';
+}
+
 /*
  * Returns the name of the tool that edits the client's configuration file. A library that has no
  * file of its own uses the file of cloudhsm-cli.
@@ -194,6 +200,8 @@ static void advise_absent(const struct connection *connection, struct error *err
 		    bytes_text(&word));
 	else
 		error_advise(err, "There is no cluster with an HSM in the estate. Run '{up}'.");
+	if (is_unknown(client, cluster_id))
+		error_add_hint(err, " " CONFIG_OTHER_ESTATE_HINT ".");
 	bytes_done(&ids);
 	bytes_done(&word);
 }
@@ -624,6 +632,7 @@ void client_refuse_choice(struct client *client, const char *cluster_id, struct 
 	struct error ignored = ERROR_INIT;
 	bool reading = store_begin_read(client->store, &ignored) == 0;
 	struct known_cluster known = {.found = false};
+	bool has_unknown = false;
 
 	if (reading && cluster_id)
 		known = look_up(client, cluster_id);
@@ -632,6 +641,7 @@ void client_refuse_choice(struct client *client, const char *cluster_id, struct 
 		struct bytes *list = look_up(client, id).found ? &existing : &missing;
 
 		bytes_append_format(list, "%s%s", list->len ? ", " : "", id);
+		has_unknown = has_unknown || is_unknown(client, id);
 	}
 	if (reading)
 		store_end_read(client->store);
@@ -649,6 +659,8 @@ void client_refuse_choice(struct client *client, const char *cluster_id, struct 
 			    "clusters that are not in the estate: %s. Remove each one with "
 			    "'{configure-clusters} remove-cluster --cluster-id <CLUSTER ID>'.",
 			    ids, bytes_text(&missing));
+		if (has_unknown)
+			error_add_hint(err, " " CONFIG_OTHER_ESTATE_HINT ".");
 	} else if (known.found) {
 		error_raise(err, ERR_CLUSTER_UNKNOWN, cluster_id,
 		    supports_several_clusters(client) ? "add-cluster " : "", cluster_id,

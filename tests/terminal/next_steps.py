@@ -121,6 +121,14 @@ class NextStepTest(LabTest):
         self.estate.run("localhsm", "set", "password-cost", "fast", check=True, env=empty)
         self.follow(*LIST, text="HSM is disconnected", env=empty)
 
+    def test_the_client_directory_of_another_estate(self):
+        cluster = self.begin("hsm2m")
+        other = {"LOCALHSM_HOME": os.path.join(self.estate.dir, "other")}
+        for command in ("localhsm", "up"), LIST, (*LIST, "--cluster-id", cluster), ("localhsm", "doctor"):
+            result = self.on_terminal(*command, env=other)
+            self.assertIn("correct LOCALHSM_CLIENT or LOCALHSM_HOME", result.stdout + result.stderr)
+        self.take([["localhsm", "join"]], LIST, other | {"LOCALHSM_CLIENT": None})
+
     def test_no_hsm(self):
         cluster = self.begin("hsm2m")
         status = self.estate.lab_command("status", "--output", "json").data["clusters"][0]

@@ -2,6 +2,7 @@
 #include "base/leniency.h"
 #include "lab/doctor/checks.h"
 #include "localhsm/client.h"
+#include "localhsm/config-hints.h"
 #include "localhsm/config.h"
 #include "localhsm/fault.h"
 
@@ -78,10 +79,9 @@ static void report_absent(struct doctor *doctor, const struct doctor_entry *entr
 	const char *id = config_cluster_id(entry->config, entry->index);
 
 	doctor_report(doctor, entry->component->name, DOCTOR_BROKEN,
-	    id[0] != '\0'
-		? "The file %s refers to cluster %s, which doesn't exist in your estate"
-		: "The file %s refers to the HSM address %s, which doesn't exist in your estate",
-	    config_path(entry->config),
+	    "The file %s refers to %s %s, which doesn't exist in your "
+	    "estate. " CONFIG_OTHER_ESTATE_HINT,
+	    config_path(entry->config), id[0] != '\0' ? "cluster" : "the HSM address",
 	    id[0] != '\0' ? id : config_server(entry->config, entry->index, 0));
 	doctor_repair_with_any_cluster(doctor, entry);
 }

@@ -29,9 +29,9 @@ static const struct {
     [FINDING_AWS_ERROR] = {true,
 	"the file contains an AWS CLI error message instead of the expected output"},
     [FINDING_NO_CLUSTER] = {true,
-	"localhsm can't tell which cluster this file belongs to. Move the file to a directory "
-	"named after the cluster ID. Also make sure that the inventory includes the "
-	"'describe-clusters' output for that cluster"},
+	"localhsm can't tell which cluster this file belongs to. If it is left over from another "
+	"inventory, move it out of this one. Otherwise, move it to a directory named after the "
+	"cluster ID, and include the 'describe-clusters' output for that cluster"},
     [FINDING_SHORT_LIST] = {true,
 	"the output has fewer entries than its header reports. Save the output again"},
     [FINDING_UNKNOWN_JSON] = {false, "localhsm skipped unrecognized JSON data in this file"},

@@ -248,6 +248,12 @@ class CollectTest(Case):
         self.assertGap(self.collect(f"{first} {second} both"), "describe-clusters in eu-west-1 failed", "both")
         self.assertEqual(self.estate.read("both/clusters.json"), before)
 
+    def test_inventory_of_another_account_is_named(self):
+        origin = self.estate.read("lists/cluster/origin.json").decode()
+        self.estate.write("lists/cluster/origin.json", origin.replace(self.cluster, "cluster-aaaaaaaaaaa"))
+        result = self.collect(f"--cluster-id {self.cluster} lists")
+        self.assertIn("lists/cluster contains an earlier inventory of cluster-aaaaaaaaaaa", result.stderr)
+
     def test_inventory_with_a_cluster_id_replaces_one_without(self):
         self.estate.ask("key", "delete", "--filter", "attr.label=payroll0", as_user=lab.ALICE)
         self.assertWhole(self.collect(f"--cluster-id {self.cluster} lists"))
