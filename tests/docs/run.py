@@ -43,7 +43,7 @@ SHARE_OF_THE_PAGE = "/usr/share/localhsm"
 SHELL_ERROR = re.compile(r"(?m)^bash: .*")
 # Each call of the AWS CLI takes most of a second, so only sessions that include one of these pages use it. The others
 # use the substitute that 'localhsm run' supplies on a host without the AWS CLI, unless LOCALHSM_TEST_FULL_SIZE is 1.
-WITH_AWS_CLI = {"docs/aws.md", "docs/parity.md", "docs/runbook.md", "docs/scripts.md"}
+WITH_AWS_CLI = {"docs/aws.md", "docs/scripts.md"}
 
 
 def script(blocks):
