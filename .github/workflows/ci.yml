@@ -58,7 +58,7 @@ jobs:
       fail-fast: false
       matrix:
         # 'static' checks that 'gcc' and 'thorough' raised every error, so these three parts share a job.
-        parts: [gcc thorough static, postgres, browser, sanitize, tsan]
+        parts: [gcc thorough static, exhaustive, postgres, browser, sanitize, tsan]
     runs-on: ubuntu-24.04
     container:
       # The formatting check needs Debian 12's version of clang-format.
@@ -72,6 +72,19 @@ jobs:
           persist-credentials: false
       - run: sh .ci/allow-namespaces
       - run: .ci/run ${{ matrix.parts }}
+
+  # To repeat this job locally, run 'sudo sh tests/fresh bare', because tests/bare changes the system that it runs on.
+  bare:
+    runs-on: ubuntu-24.04
+    container:
+      image: debian:12
+      options: --init
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - run: sh tests/bare
 
   action:
     strategy:

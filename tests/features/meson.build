@@ -2,7 +2,8 @@
 
 # The table below maps each test to its extra suites. Tests in the 'long' suite repeat the same operations many times,
 # so CI runs only a few of them under the sanitizers. The README's test command skips the 'thorough' suite, which
-# contains the long tests and others that take more than a few seconds.
+# contains the long tests and others that take more than a few seconds. A test in the 'exhaustive' suite is never in
+# 'thorough', so .ci/run omits it. See "Exhaustive tests" in tests/README.md.
 feature_tests = {
   'apply/schema': ['thorough'],
   'audit/logs': ['thorough'],
@@ -48,7 +49,7 @@ feature_tests = {
   'migration/in_place_run': ['long'],
   'migration/interference': ['long'],
   'migration/kms_run': ['long'],
-  'migration/runbook': ['long'],
+  'migration/runbook': ['long', 'exhaustive'],
   'migration/runbook_faults': ['long'],
   'migration/runbook_guards': ['long'],
   'migration/runbook_options': ['long'],
@@ -58,7 +59,7 @@ feature_tests = {
   'migration/runbook_rules': ['long'],
   'migration/runbook_safety': ['long'],
   'migration/runbook_terms': ['long'],
-  'migration/runbook_walk': ['long'],
+  'migration/runbook_walk': ['long', 'exhaustive'],
   'parity/command': ['thorough'],
   'parity/level_2': ['long'],
   'parity/probe': ['long'],
@@ -106,8 +107,25 @@ feature_tests += is_sanitized ? {} : {'apply/known_keys': []}
 unsanitized += [[foreign_host, ['features/drill/applications', 'features/drill/service',
   'features/drill/supervision']]]
 feature_tests += is_sanitized ? {} : {'drill/applications': [], 'drill/service': [], 'drill/supervision': ['thorough']}
-unsanitized += [['its trials would take too long', ['features/drill/mutation', 'features/migration/runbook_drill']]]
+unsanitized += [['its trials would take too long', ['features/drill/mutation', 'features/migration/runbook_drill',
+  'features/migration/runbook_drill/exhaustive']]]
 feature_tests += is_sanitized ? {} : {'drill/mutation': ['long'], 'migration/runbook_drill': ['long']}
+
+# In these files, the cases that are marked with @lab.exhaustive form a second test, in the 'exhaustive' suite.
+partly_exhaustive = [
+  'migration/awkward_hosts',
+  'migration/interference',
+  'migration/kms_run',
+  'migration/runbook_drill',
+  'migration/runbook_faults',
+  'migration/runbook_guards',
+  'migration/runbook_overrides',
+  'migration/runbook_preflight',
+  'migration/runbook_safety',
+  'migration/runbook_terms',
+  'plan/truth',
+  'verify/verdicts',
+]
 
 # These tests also use other targets, which they find in the build directory.
 other_targets = {
@@ -123,11 +141,20 @@ table_readers = ['check/rules']
 # Every test depends on the PKCS #11 library, because the programs can find it in the build directory by themselves.
 foreach script, suites : feature_tests
   reads_tables = script in table_readers
-  test('features' / script, python, args: files(script + '.py'),
-    depends: [tested, reads_tables ? dumps : [], pkcs11_module, other_targets.get(script, [])],
-    env: test_env + (reads_tables ? table_env : {}) + {'LOCALHSM_TEST_PKCS11': pkcs11_module.full_path()},
-    suite: ['features', suites, 'long' in suites ? 'thorough' : []], timeout: 300,
-    priority: 'long' in suites ? 10 : 0)
+  settings = {
+    'depends': [tested, reads_tables ? dumps : [], pkcs11_module, other_targets.get(script, [])],
+    'env': test_env + (reads_tables ? table_env : {}) + {'LOCALHSM_TEST_PKCS11': pkcs11_module.full_path()},
+    'timeout': 300,
+    'priority': 'long' in suites ? 10 : 0,
+  }
+  is_split = script in partly_exhaustive
+  is_thorough = 'long' in suites and 'exhaustive' not in suites
+  test('features' / script, python, args: [files(script + '.py'), is_split ? '--no-exhaustive' : []],
+    suite: ['features', suites, is_thorough ? 'thorough' : []], kwargs: settings)
+  if is_split
+    test('features' / script / 'exhaustive', python, args: [files(script + '.py'), '--exhaustive'],
+      suite: ['features', 'long', 'exhaustive'], kwargs: settings)
+  endif
 endforeach
 
 test('features/migration/routes', python, args: files('migration/routes.py'), depends: tested, env: test_env,

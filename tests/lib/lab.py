@@ -497,11 +497,27 @@ class LabTest(unittest.TestCase):
             self.assertEqual(actual, text)
 
 
+def exhaustive(method):
+    """Marks a test case for the suite 'exhaustive'. List its file in 'partly_exhaustive' in features/meson.build."""
+    method.is_exhaustive = True
+    return method
+
+
 def main():
-    """Takes the arguments of unittest, or `--except TEXT` for the cases that `-k TEXT` does not select."""
+    """Runs the test cases. It accepts the arguments of unittest, which may follow one of these options:
+
+    --except TEXT     Run the cases that `-k TEXT` doesn't select.
+    --exhaustive      Run only the cases that are marked as exhaustive.
+    --no-exhaustive   Run only the cases that aren't marked.
+    """
     arguments, loader = list(sys.argv), unittest.TestLoader()
+    names_of = loader.getTestCaseNames
     if arguments[1:2] == ["--except"]:
-        text, names_of = arguments.pop(), loader.getTestCaseNames
+        text = arguments[2]
+        del arguments[1:3]
         loader.getTestCaseNames = lambda case: [name for name in names_of(case) if text not in name]
-        arguments.pop()
+    elif arguments[1:2] in (["--exhaustive"], ["--no-exhaustive"]):
+        wants_marked = arguments.pop(1) == "--exhaustive"
+        loader.getTestCaseNames = lambda case: [name for name in names_of(case)
+                                                if hasattr(getattr(case, name), "is_exhaustive") == wants_marked]
     unittest.main(argv=arguments, testLoader=loader, verbosity=2)

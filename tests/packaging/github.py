@@ -212,13 +212,14 @@ class ReleaseTest(ScriptTest):
 
 
 class WorkflowTest(unittest.TestCase):
-    def test_the_jobs_run_every_part_of_the_local_script(self):
+    def test_the_jobs_run_every_part_of_the_local_script_and_the_exhaustive_tests(self):
         lines = re.findall(r"(?m)^sh scripts/test(.*)$", (ROOT / ".ci/run").read_text(encoding="utf-8"))
         self.assertCountEqual(" ".join(CI_JOBS["parts"]["strategy"]["matrix"]["parts"]).split(),
-                              " ".join(line or "gcc" for line in lines).split())
+                              " ".join(line or "gcc" for line in lines).split() + ["exhaustive"])
 
     def test_container_jobs_can_use_overlays_and_user_namespaces(self):
-        jobs = [job for job in CI_JOBS.values() if "container" in job]
+        # The bare build must also pass without these privileges.
+        jobs = [job for name, job in CI_JOBS.items() if "container" in job and name != "bare"]
         self.assertTrue(jobs)
         for job in jobs:
             self.assertIn("/tmp", job["container"]["volumes"])

@@ -19,7 +19,7 @@ TESTS = pathlib.Path(__file__).resolve().parents[1]
 # The variables named *_tests in these scripts are lists of tests.
 SCRIPTS = TESTS.parent / "scripts/test", TESTS / "runner/release.sh"
 # The default tests are those that are in none of these suites.
-OTHER_SUITES = {f"localhsm:{suite}" for suite in ("thorough", "static", "postgres", "browser")}
+OTHER_SUITES = {f"localhsm:{suite}" for suite in ("thorough", "exhaustive", "static", "postgres", "browser")}
 
 
 def introspect(build, subject):
@@ -73,7 +73,7 @@ def transcript_faults(build):
     default = {test["name"] for test in introspect(build, "tests") if OTHER_SUITES.isdisjoint(test["suite"])}
     for name in sorted({f"transcripts/{path.parent.name}" for path in TESTS.glob("transcripts/*/*.in")} - default):
         yield (f"The default tests don't run tests/{name}. Register it in tests/transcripts/meson.build, outside the "
-               "suites 'thorough', 'static', 'postgres', and 'browser'.")
+               "suites 'thorough', 'exhaustive', 'static', 'postgres', and 'browser'.")
 
 
 def listed_tests(unsanitized):

@@ -1,10 +1,10 @@
 # shellcheck shell=sh disable=SC2154,SC2034
-# Defines the parts of `scripts/test release` that CI doesn't run, and records the commit on which each passed.
+# Defines the parts of `scripts/test release` that .ci/run omits, and records the commit on which each passed.
 #
 # scripts/test sources this file and shares its variables and functions with it. When a part passes, its commit and
 # its results are saved in $builds/release.
 
-release_parts='sanitize-all tsan-all analyze seeds own-crypto coverage fuzz portability'
+release_parts='exhaustive sanitize-all tsan-all analyze seeds own-crypto coverage fuzz portability'
 release_records=$builds/release
 
 # These tests use $LOCALHSM_TEST_SEED to choose random operations.
@@ -26,6 +26,10 @@ check_with() (
 	check gcc "$2"
 )
 
+run_exhaustive() {
+	build_gcc && check gcc --suite exhaustive
+}
+
 run_analyze() {
 	build_gcc && check_with LOCALHSM_TEST_FULL_SIZE=1 checks/lint/clang-tidy
 }
@@ -39,9 +43,9 @@ run_seeds() (
 	title "To repeat this part, set LOCALHSM_TEST_SEED=$LOCALHSM_TEST_SEED"
 	check_names gcc $random_tests
 	check gcc $random_tests || true
-	check_with LOCALHSM_TEST_ROUNDS=100 features/verify/verdicts || true
+	check_with LOCALHSM_TEST_ROUNDS=100 features/verify/verdicts/exhaustive || true
 	check_with LOCALHSM_TEST_ROUNDS=200 features/check/worlds || true
-	check_with LOCALHSM_TEST_ROUNDS=500 features/migration/interference || true
+	check_with LOCALHSM_TEST_ROUNDS=500 features/migration/interference/exhaustive || true
 	check_with LOCALHSM_TEST_FULL_SIZE=1 features/drill/mutation
 )
 
@@ -58,7 +62,7 @@ run_coverage() (
 	find "$builds/coverage" -name '*.gcno' | while read -r notes; do
 		install -m 0666 /dev/null "${notes%.gcno}.gcda"
 	done
-	check coverage --no-suite thorough --no-suite static --no-suite browser || true
+	check coverage --no-suite thorough --no-suite exhaustive --no-suite static --no-suite browser || true
 	title "Writing $builds/coverage/lines.txt"
 	report_coverage "$builds/coverage" || record_failure 'the coverage report'
 )

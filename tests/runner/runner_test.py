@@ -253,7 +253,7 @@ class TranscriptDirectoriesTest(unittest.TestCase):
         self.assertEqual((1, "The default tests don't run tests/transcripts/wrap"), self.check())
 
     def test_a_directory_in_another_suite_fails(self):
-        for suite in "thorough", "static", "postgres", "browser":
+        for suite in "thorough", "exhaustive", "static", "postgres", "browser":
             with self.subTest(suite=suite):
                 self.assertEqual((1, "The default tests don't run tests/transcripts/wrap"),
                                  self.check("transcripts", suite))

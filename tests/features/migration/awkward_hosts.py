@@ -154,11 +154,18 @@ class Case(RunbookTest):
 
 
 class HostMatrixTest(Case):
+    def test_each_script_with_a_client_that_prints_its_log(self):
+        self.check_hosts(["log-lines"])
+
+    @lab.exhaustive
     def test_each_script_on_each_host(self):
+        self.check_hosts(os.environ.get("LOCALHSM_TEST_HOSTS", " ".join(HOSTS)).split())
+
+    def check_hosts(self, names):
         self.become(Host())
         lists, answers = self.collect(), self.probe()
         self.assertIn((SOURCE, [TAG]), lists["clusters.json"])
-        for name in os.environ.get("LOCALHSM_TEST_HOSTS", " ".join(HOSTS)).split():
+        for name in names:
             host = HOSTS[name]
             self.setUp()
             self.become(host, REAL.get(name))
@@ -186,6 +193,7 @@ class HostLimitationTest(Case):
         self.assertRegex(self.run_runbook("--preflight", status=1), r"including passwords, .*\.cloudhsm_history")
         self.assertNotIn(b"login", self.estate.read(".cloudhsm_history"))
 
+    @lab.exhaustive
     def test_wrong_signing_key_passphrase_is_reported(self):
         self.become(Host(variables={"SIGNING_KEY_PASS_PHRASE": "wrong"}))
         self.assertIn("user1: the user's private key requires a passphrase", self.collect(status=1))
@@ -193,6 +201,7 @@ class HostLimitationTest(Case):
         self.assertRegex(output, r"user1 can't log in to the source. .*user1.pem requires a passphrase")
         self.assertRegex(output, r"can't use them to sign quorum approvals.\n.*user0.pem requires a passphrase")
 
+    @lab.exhaustive
     def test_passphrase_prompt_repeats_only_after_a_wrong_entry(self):
         self.become(Host(variables={"SIGNING_KEY_PASS_PHRASE": ""}))
         self.make_plan("--to", "kms")
@@ -222,6 +231,7 @@ class HostLimitationTest(Case):
         self.assertIn(b"user1.pem: ", os.read(ours, 9999))
         self.assertTrue(termios.tcgetattr(theirs)[3] & termios.ECHO)
 
+    @lab.exhaustive
     def test_check_that_the_host_cannot_run_is_not_a_failure(self):
         self.become(Host("no-secp256k1 no-verification"))
         output = self.run_runbook()
@@ -239,6 +249,7 @@ class HostLimitationTest(Case):
         self.assertRegex(output, r"These migrated keys couldn't be verified\.\n +0x.*the signature is not valid.*\n\S")
         self.assertCountEqual([self.proofs()[label] for label in ("wallet", "pair")], ["", "public key and signature"])
 
+    @lab.exhaustive
     def test_client_version_must_support_the_planned_keys(self):
         self.become(Host("version", variables={"CLIENT_VERSION": "cloudhsm-cli 5.14.0"}))
         self.assertIn("older than 5.15", self.run_runbook("--preflight", status=1))

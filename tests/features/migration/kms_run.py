@@ -123,6 +123,7 @@ class KmsKeyTest(SmallEstate):
         self.migrate(*options, status=137, env={"KILL_PATTERN": "create-key", "KILL_AFTER": "1"})
         self.assertNotIn("didn't apply", self.migrate(*options).stdout)
 
+    @lab.exhaustive
     def test_approvers_are_told_what_to_check_and_a_private_key_is_not_sent_as_a_signature(self):
         self.make_plan("--to", "kms", "--filter", "attr.label=guarded")
         self.estate.shell("mkdir none")
@@ -152,6 +153,7 @@ class KmsKeyTest(SmallEstate):
         self.migrate("--adopt", ours)
         self.assertEqual([self.describe(arn)["KeyState"] for arn in (ours, theirs)], ["Enabled", "PendingImport"])
 
+    @lab.exhaustive
     def test_the_gate_blocks_a_bug_that_would_break_a_rule(self):
         self.migrate()
         reference = self.plan["keys"][0]["key-reference"]

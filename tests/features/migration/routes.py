@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the runbook once for each migration method. More runbook tests are in the 'thorough' suite."""
+"""Runs the runbook once for each migration method. More tests are in the suites 'thorough' and 'exhaustive'."""
 
 import hashlib
 import random

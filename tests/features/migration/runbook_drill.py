@@ -65,23 +65,27 @@ class DrillTest(RunbookTest):
         self.assertEqual([name for name in chosen if not trials[name].get("fault-met", True)], [])
         return trials
 
+    @lab.exhaustive
     def test_to_an_unrelated_cluster(self):
         self.make_source()
         self.make_plan("--destination-cluster-id", self.add_cluster())
         self.drill_chosen("user-create:1:lost-write", "key-generate:1:killed", "key-unwrap:1:lost-answer",
                           "key-delete:1:lost-write", "key-list:1:throttled")
 
+    @lab.exhaustive
     @whole
     def test_to_a_new_unrelated_cluster(self):
         self.make_source()
         self.make_plan("--to", "cluster", "--mode", "NON_FIPS", "--filter", "attr.label=data")
         self.drill_chosen("InitializeCluster:1:killed")
 
+    @lab.exhaustive
     def test_to_a_new_clone(self):
         self.make_source()
         self.make_plan("--to", "cluster", "--region", "us-west-2")
         self.drill_chosen("CreateHsm:1:lost-answer")
 
+    @lab.exhaustive
     @whole
     def test_to_a_clone_that_is_missing_a_user_and_a_key(self):
         self.make_source()
@@ -96,11 +100,13 @@ class DrillTest(RunbookTest):
         self.make_plan("--destination-cluster-id", clone)
         self.drill_chosen("key-replicate:1:lost-write")
 
+    @lab.exhaustive
     def test_in_place(self):
         self.make_source("hsm1.medium")
         self.make_plan("--to", "cluster")
         self.drill_chosen("ModifyCluster:1:killed", "user-list:1:unreachable")
 
+    @lab.exhaustive
     def test_to_kms(self):
         self.make_source()
         self.make_plan("--to", "kms")
@@ -124,6 +130,7 @@ class DrillTest(RunbookTest):
         self.migrate()
         self.assertMigrated()
 
+    @lab.exhaustive
     def test_collect_is_read_only_and_independent_of_aws_assumptions(self):
         self.make_source()
         self.make_plan("--to", "kms")

@@ -44,6 +44,7 @@ class FaultTest(Estate):
         return self.migrate(status=status, env={"HOOK_PATTERN": pattern, "AFTER": ":" if lasts else CLEAR,
                                                 "BEFORE": f"localhsm fault set --hsm-id {hsm} --kind {kind}"})
 
+    @lab.exhaustive
     def test_change_that_fails_on_one_hsm_is_retried_if_needed(self):
         for pattern, kind in (("user create", "unreachable"), ("token-sign register", "lost-write"),
                               ("generate-asymmetric-pair", "lost-write"), ("--name trusted", "lost-write"),
@@ -54,6 +55,7 @@ class FaultTest(Estate):
                 self.assertMigrated()
                 self.assertEqual(self.count_calls(pattern), 1 if kind == "lost-answer" or "pair" in pattern else 2)
 
+    @lab.exhaustive
     def test_fault_during_unwrap_creates_no_duplicate_key(self):
         for kind in "lost-write", "lost-answer", "throttled":
             with self.subTest(kind=kind):
@@ -72,6 +74,7 @@ class FaultTest(Estate):
         config.write_text(re.sub('"cluster_id": *"[^"]*"', rf"\g<0>, {advice}", config.read_text()))
         self.verify(self.migrate())
 
+    @lab.exhaustive
     def test_no_key_is_verified_or_locked_while_an_hsm_is_unreachable(self):
         result = self.migrate_with("key unwrap.*key-2", "unreachable", lasts=True, status=1)
         self.assertEqual((self.count_calls("--name modifiable"), result.stdout.count(" -> ")), (0, 0))
@@ -85,6 +88,7 @@ class FaultTest(Estate):
         self.assertIn("7 keys haven't been migrated yet", output)
         self.assertEqual((self.keys(SOURCE), len(self.keys(self.other))), (self.before, 7))
 
+    @lab.exhaustive
     def test_a_signal_waits_for_the_result_of_the_current_change(self):
         self.migrate(status=130, env={"HOOK_PATTERN": "key unwrap.*key-1", "BEFORE": 'kill "$RUNBOOK"'})
         log, = self.book.glob("rehearsal-*.log")
@@ -119,6 +123,7 @@ class OutputTest(Estate):
         self.migrate()
         self.assertEqual({row["proof"] for row in self.rows().values()}, {"witness"})
 
+    @lab.exhaustive
     def test_an_unverified_copy_is_not_locked(self):
         self.filter_output(self.other, 's/("check-value": "0x)[0-9a-f]+/\\1123456/')
         self.migrate(status=1)
@@ -126,6 +131,7 @@ class OutputTest(Estate):
         root, = (key["attributes"] for key in self.keys(self.other).values() if key["attributes"]["label"] == "root")
         self.assertEqual((root["trusted"], root["destroyable"], root["modifiable"]), (False, True, True))
 
+    @lab.exhaustive
     def test_a_response_in_an_unexpected_format_fails_only_its_key(self):
         self.filter_output(SOURCE, '0,/"wrapped.key.data": / s/("wrapped.key.data": )".*"/\\1[]/')
         self.assertIn("unexpected format", self.migrate(status=1).stderr)
@@ -142,6 +148,7 @@ class OutputTest(Estate):
         self.assertRegex(self.migrate("--preflight", "--command-timeout", "900", status=1).stdout,
                          "aws did not finish within 900 seconds.*--command-timeout")
 
+    @lab.exhaustive
     def test_temporary_keys_are_deleted_after_an_internal_error(self):
         self.edit_module("transfer", "row.proof = CHECK_VALUE", "row.proof = 1 / 0")
         result = self.estate.run("localhsm", "run", "--", "bash", str(self.book / "migrate.sh"), "--rehearsal",
@@ -156,6 +163,7 @@ class SessionTest(Estate):
         return [call.split()[2] for call in self.calls if "# as " in call and " key list " not in call and
                 "mtls" not in call]
 
+    @lab.exhaustive
     def test_label_with_spaces_bypasses_a_session_without_quoting(self):
         self.migrate(env={"PIPE": "literally"})
         self.assertMigrated()
@@ -167,6 +175,7 @@ class SessionTest(Estate):
         ids = [word for call in self.calls for word in call.split() if word.startswith("id=0x")]
         self.assertEqual((len(ids), len(set(ids))), (3, 3))
 
+    @lab.exhaustive
     def test_client_that_buffers_output_falls_back_to_single_commands(self):
         self.assertIn("doesn't respond to commands that are piped", self.migrate(env={"PIPE": "holds"}).stdout)
         self.assertMigrated()
@@ -176,6 +185,7 @@ class SessionTest(Estate):
         output = self.migrate("--preflight", status=1, env={"PIPE": "fails"}, wrapper="setsid -w").stdout
         self.assertIn("user0: cloudhsm-cli must prompt for the new password", output)
 
+    @lab.exhaustive
     def test_password_with_spaces_bypasses_a_session_without_quoting(self):
         self.estate.make_users("user0", cluster=self.other)
         self.estate.ask("user", "change-password", "--username", "user0", "--role", "crypto-user", "--password",
@@ -197,6 +207,7 @@ class SessionTest(Estate):
         self.assertIn("may contain part of a password", result.stdout)
         self.assertNotIn("w0rd", result.stdout + result.stderr)
 
+    @lab.exhaustive
     def test_single_commands_option_starts_no_interactive_session(self):
         self.assertIn("on a terminal", self.migrate("--single-commands", status=1, wrapper="setsid -w").stderr)
         self.estate.make_users("user0", cluster=self.other)

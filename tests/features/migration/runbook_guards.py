@@ -155,6 +155,7 @@ class AwsCliTest(SmallEstate):
         own = [call for call in self.calls if "--output json --region" not in call]
         self.assertEqual([call for call in own if call.startswith("aws") and "--endpoint-url" not in call], [])
 
+    @lab.exhaustive
     def test_clone(self):
         self.make_plan("--to", "cluster", "--region", "us-west-2")
         self.migrate_with_aws_cli()

@@ -55,6 +55,7 @@ class OverridesTest(RunbookTest):
         self.assertRegex(log.read_text(), f"Overridden with {option}: .*{what}(?s:.*)Change 1")
         self.verify(output, status)
 
+    @lab.exhaustive
     def test_a_key_store_can_stay_connected(self):
         for from_lists in False, True:
             with self.subTest(from_lists=from_lists):
@@ -75,6 +76,7 @@ class OverridesTest(RunbookTest):
         self.assertIn("Only the reference and label were checked for 1 of the migrated keys", output.stdout)
         self.verify(output)
 
+    @lab.exhaustive
     def test_missing_password_fails_the_run_unless_the_user_is_excluded(self):
         for options, status in ([], 1), (["--leave-user", "alice"], 0):
             with self.subTest(options=options):
@@ -97,6 +99,7 @@ class OverridesTest(RunbookTest):
                 self.assertIn(counts, output.stdout)
                 self.assertIn(counts, self.verify(output)["summary"])
 
+    @lab.exhaustive
     def test_allow_new_keys_overrides_the_check_for_new_keys_and_users(self):
         self.make_source()
         self.plan_it()
@@ -105,6 +108,7 @@ class OverridesTest(RunbookTest):
                         as_user=ADMIN)
         self.assertOverrides("--allow-new-keys", "keys that are not in the plan")
 
+    @lab.exhaustive
     def test_overridden_warning_that_persists_fails_the_run(self):
         self.make_source()
         self.estate.ask(*NEW_KEY, "other", as_user=ALICE)
@@ -112,6 +116,7 @@ class OverridesTest(RunbookTest):
         self.estate.ask("key", "delete", "--filter", "attr.label=other", as_user=ALICE)
         self.assertOverrides("--allow-warnings", "keys don't match the plan", 1)
 
+    @lab.exhaustive
     def test_other_migration_methods_reject_in_place_overrides(self):
         self.make_source()
         self.plan_it("--unrelated")

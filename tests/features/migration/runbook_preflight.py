@@ -23,6 +23,7 @@ class DriftTest(SmallEstate):
     def assertUnchanged(self):
         self.assertEqual([text for text in CHANGES if self.count_calls(text)], [])
 
+    @lab.exhaustive
     def test_preflight_reports_all_findings_and_changes_nothing(self):
         self.plan_to_other("data")
         self.assertIn("found no problems", self.migrate("--preflight").stdout)
@@ -42,6 +43,7 @@ class DriftTest(SmallEstate):
         self.assertEqual(self.runbook_files(), self.planned_files)
         self.assertUnchanged()
 
+    @lab.exhaustive
     def test_new_keys_stop_the_run_but_changed_keys_fail_individually(self):
         self.plan_to_other()
         self.on_source("user1", *NEW_KEY, "=late")
@@ -59,6 +61,7 @@ class DriftTest(SmallEstate):
         self.on_source("user1", *NEW_KEY, "lent", "--share-crypto-users", "user0")
         self.assertIn('"lent"', self.migrate(status=1, credentials=f"crypto-user user0:{PASSWORD}\n").stderr)
 
+    @lab.exhaustive
     def test_paginated_key_list_shows_new_public_keys_of_other_users(self):
         pair = "key generate-asymmetric-pair ec --curve secp256r1 --private-label {0} --public-label {0}"
         for number in range(25):
@@ -99,6 +102,7 @@ class DriftTest(SmallEstate):
         make = f"CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=user1:{PASSWORD} cloudhsm-cli {' '.join(NEW_KEY)} meanwhile"
         self.verify(self.migrate(env={"HOOK_PATTERN": "create-hsm", "BEFORE": make}))
 
+    @lab.exhaustive
     def test_inconsistent_user_stops_the_run_without_a_login_attempt(self):
         self.plan_to_other("data")
         self.estate.lab_command("fault", "set", "--hsm-id", HSM, "--kind", "unreachable")
@@ -129,12 +133,14 @@ class DriftTest(SmallEstate):
         self.estate.lab_command("fault", "clear")
         self.assertRegex(self.migrate(status=1).stderr, "Stop: .* differ between the HSMs of the destination")
 
+    @lab.exhaustive
     def test_source_whose_mode_differs_from_the_plan_is_rejected(self):
         self.plan_to_other("data")
         self.plan["source"]["mode"] = "NON_FIPS"
         (self.book / "plan.json").write_text(json.dumps(self.plan))
         self.assertIn("expects the HSM type hsm2m.medium in NON_FIPS mode", self.migrate(status=1).stderr)
 
+    @lab.exhaustive
     def test_quotas_and_permissions_are_checked_before_any_change(self):
         self.make_plan("--to", "cluster", "--region", "us-west-2")
         self.estate.lab_command("set", "quota-hsms", "--number", "4")
@@ -275,6 +281,7 @@ class FileTest(SmallEstate):
         self.assertEqual({(self.book / name).read_text() for name in names}, {"mine\n"})
         self.assertFalse((self.book / "approval-2").exists())
 
+    @lab.exhaustive
     def test_collect_and_the_runbook_report_the_same_credentials_errors(self):
         self.plan_to_other("data")
         line = f"crypto-user user0:{PASSWORD}"

@@ -83,6 +83,7 @@ class PasswordTest(SmallEstate):
 
 
 class LabelTest(RunbookTest):
+    @lab.exhaustive
     def test_special_characters_in_labels_are_escaped(self):
         inventory = Inventory(random.Random(3), users=1)
         for label in ODD_LABELS:
@@ -98,6 +99,7 @@ class LabelTest(RunbookTest):
 
 
 class ResumeTest(SmallEstate):
+    @lab.exhaustive
     def test_existing_keys_with_the_same_labels_are_not_modified(self):
         self.estate.make_users("user0", cluster=self.other)
         same = ["encrypt=true", "decrypt=true", "sign=false", "verify=false"]
@@ -193,6 +195,7 @@ class ResumeTest(SmallEstate):
         self.migrate()
         self.assertEqual(len(self.keys(SOURCE)), len(self.before) - 1)
 
+    @lab.exhaustive
     def test_keys_are_migrated_again_after_a_snapshot_is_loaded(self):
         self.plan_to_other("mac")
         self.estate.lab_command("snapshot", "save", "before")
@@ -344,6 +347,7 @@ class ProtectedTest(RunbookTest):
         self.assertEqual([key["attributes"]["check-value"] for key in self.keys(other).values()],
                          [key["attributes"]["check-value"] for key in self.before.values()])
 
+    @lab.exhaustive
     def test_rolled_back_in_place_migration_fails(self):
         inventory = Inventory(random.Random(5), users=1)
         inventory.add("data")

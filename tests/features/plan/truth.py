@@ -110,6 +110,7 @@ class Predictions(ChangeCase):
             self.assertIn(row.get("what", ""), said(plan, "lost"))
         return plan
 
+    @lab.exhaustive
     def test_in_place(self):
         self.make_neglected_source("--hsm-type", "hsm1.medium")
         plan = self.assertComesTrue("in-place", "cluster")
@@ -117,14 +118,17 @@ class Predictions(ChangeCase):
         self.assertEqual({finding["rule"]: finding["ended-by"] for finding in plan["findings"]}["certificate-expiry"],
                          ["cluster", "new-cluster", "kms"])
 
+    @lab.exhaustive
     def test_a_clone_in_another_region(self):
         self.make_neglected_source()
         self.assertIn("certificate-expiry", kept(self.assertComesTrue("new-clone", "cluster", "--region", "eu-west-1")))
 
+    @lab.exhaustive
     def test_unrelated_cluster_resolves_the_certificate_expiry_finding(self):
         self.make_neglected_source()
         self.assertNotIn("certificate-expiry", kept(self.assertComesTrue("new-cluster", "cluster", "--unrelated")))
 
+    @lab.exhaustive
     def test_an_existing_cluster(self):
         self.make_neglected_source("--hsms", "3")
         self.estate.ask("user", "create", "--username", "second", "--role", "admin", "--password", PASSWORD,
@@ -168,6 +172,7 @@ class Predictions(ChangeCase):
         rows = csv.DictReader(self.estate.read("book/result-rehearsal.csv").decode().splitlines())
         self.assertCountEqual([row["label"] for row in rows if row["result"] != "moved"], undecided)
 
+    @lab.exhaustive
     def test_kms(self):
         self.make_neglected_source()
         self.assertComesTrue("kms", "kms")

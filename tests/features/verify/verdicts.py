@@ -142,9 +142,16 @@ class VerdictTest(lab.LabTest):
                             (("delete_user", "source", "officer"), True), (("plan", "estate"), True), (("run",), True),
                             (("delete_user", "destination", "officer"), False))
 
-    def test_results_match_the_oracle_in_random_scenarios(self):
+    def test_results_match_the_oracle_in_two_random_scenarios(self):
+        self.check_scenarios(2)
+
+    @lab.exhaustive
+    def test_results_match_the_oracle_in_many_random_scenarios(self):
+        self.check_scenarios(int(os.environ.get("LOCALHSM_TEST_ROUNDS", "10")))
+
+    def check_scenarios(self, rounds):
         counts = collections.Counter()
-        for seed in range(lab.SEED, lab.SEED + int(os.environ.get("LOCALHSM_TEST_ROUNDS", "10"))):
+        for seed in range(lab.SEED, lab.SEED + rounds):
             verdicts, story = self.play(worlds.tell(seed))
             counts["worlds"] += 1
             for verdict in verdicts:
