@@ -6,13 +6,16 @@
 
 #include "base/utf8.h"
 
+#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define COLUMN_GAP 2
 /*
- * The maximum width of a plain-text column. A wider cell pushes the rest of its row to the right.
+ * If a plain-text table would be wider than TABLE_WIDTH_MAX, its columns are limited to
+ * COLUMN_WIDTH_MAX. A wider cell then pushes the rest of its row to the right.
  */
+#define TABLE_WIDTH_MAX 80
 #define COLUMN_WIDTH_MAX 40
 
 static void add_html(struct page *page, const char *text, bool is_first, bool is_last)
@@ -74,16 +77,22 @@ void page_table(struct page *page, const char *const *heads, size_t n_columns)
 		page_put(page, PAGE_CELL, "%s", heads[i]);
 }
 
-static void measure(const struct page *page, size_t *widths)
+/* Fits each column to its cells that are no wider than 'limit'. Returns the table's width. */
+static size_t measure(const struct page *page, size_t limit, size_t *widths)
 {
 	const char *cell = bytes_text(&page->cells);
+	size_t total = 0;
 
+	memset(widths, 0, page->n_columns * sizeof(*widths));
 	for (size_t i = 0; i < page->n_cells; i++, cell += strlen(cell) + 1) {
 		size_t width = utf8_count(cell, strlen(cell));
 
-		if (width > widths[i % page->n_columns] && width <= COLUMN_WIDTH_MAX)
+		if (width > widths[i % page->n_columns] && width <= limit)
 			widths[i % page->n_columns] = width;
 	}
+	for (size_t i = 0; i < page->n_columns; i++)
+		total += COLUMN_GAP + widths[i];
+	return total;
 }
 
 /*
@@ -114,7 +123,8 @@ static void end_text(struct page *page)
 	size_t *widths = calloc(page->n_columns, sizeof(*widths));
 
 	if (widths && !bytes_failed(&page->cells)) {
-		measure(page, widths);
+		if (measure(page, SIZE_MAX, widths) > TABLE_WIDTH_MAX)
+			measure(page, COLUMN_WIDTH_MAX, widths);
 		write_text(page, widths);
 	} else {
 		page->out->failed = true;

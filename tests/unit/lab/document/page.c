@@ -193,16 +193,29 @@ START_TEST(table_columns_survive_multibyte_and_pipe_characters)
 }
 END_TEST
 
-START_TEST(a_long_cell_widens_only_its_own_row)
+START_TEST(a_long_cell_widens_its_column_if_the_table_fits)
 {
 	static const char *const cells[] = {
-	    "a label that has more than forty characters", "wrap", "short", "pem"};
+	    "cloudhsm-cli key generate-asymmetric-pair rsa", "wrap", "short", "pem"};
+
+	ck_assert_str_eq(table(PAGE_TEXT, cells, 4),
+	    "\n\n"
+	    "  Label                                          Route\n"
+	    "  cloudhsm-cli key generate-asymmetric-pair rsa  wrap\n"
+	    "  short                                          pem");
+}
+END_TEST
+
+START_TEST(a_long_cell_widens_only_its_own_row_in_a_wide_table)
+{
+	static const char *const cells[] = {"a label that has more than forty characters", "wrap",
+	    "short", "a route that makes the table too wide"};
 
 	ck_assert_str_eq(table(PAGE_TEXT, cells, 4),
 	    "\n\n"
 	    "  Label  Route\n"
 	    "  a label that has more than forty characters  wrap\n"
-	    "  short  pem");
+	    "  short  a route that makes the table too wide");
 }
 END_TEST
 
@@ -269,7 +282,8 @@ int main(void)
 	tcase_add_test(tests, every_format_escapes_control_characters);
 	tcase_add_test(tests, text_wraps_at_100_characters_but_not_in_a_quotation);
 	tcase_add_test(tests, table_columns_survive_multibyte_and_pipe_characters);
-	tcase_add_test(tests, a_long_cell_widens_only_its_own_row);
+	tcase_add_test(tests, a_long_cell_widens_its_column_if_the_table_fits);
+	tcase_add_test(tests, a_long_cell_widens_only_its_own_row_in_a_wide_table);
 	tcase_add_test(tests, html_closes_nested_lists);
 	tcase_add_test(tests, markdown_banner_is_a_single_block_quote);
 	tcase_add_test(tests, flow_diagram_omits_edges_without_keys);
