@@ -100,12 +100,13 @@ int main(void)
 	    &page);
 	bytes_append_text(&page, ".Pp\n");
 	man_sentences(
-	    "Strict mode also changes some responses. CreateHsm chooses a random address. KMS "
-	    "sorts "
-	    "keys, aliases, tags, and grants by ID or name, and lists the aliases of AWS managed "
-	    "keys "
-	    "even before those keys exist. Each GetKeyPolicy call reorders the principals. Strict "
-	    "mode adds no delays.",
+	    "Strict mode also changes some responses. CreateHsm chooses a random address. As on "
+	    "AWS, CreateHsm doesn't return that address (EniIp), EniIpV6, or EniId. CreateCluster "
+	    "doesn't return SecurityGroup or TagList, and DeleteCluster doesn't return TagList. By "
+	    "default, localhsm returns all of these fields, but a script for AWS must read them "
+	    "from DescribeClusters. KMS sorts keys, aliases, tags, and grants by ID or name, and "
+	    "lists the aliases of AWS managed keys even before those keys exist. Each GetKeyPolicy "
+	    "call reorders the principals. Strict mode adds no delays.",
 	    &page);
 	print_leniencies(false, "Confirmed", &page);
 	print_leniencies(true, "Not confirmed", &page);

@@ -178,6 +178,11 @@ static int run_load(struct command_context *context, const struct args *args, st
 	return 0;
 }
 
+#define AGING_HELP                                                                                 \
+	"A snapshot ages, because the estate's clock keeps running after you save it. When you "   \
+	"load the snapshot, backups and imported key material that have expired are deleted, as "  \
+	"are backups and KMS keys whose scheduled deletion is due."
+
 const struct command command_snapshot_save = {
     .path = "snapshot save",
     .summary = "Save the whole estate to a file",
@@ -193,7 +198,8 @@ const struct command command_snapshot_save = {
 	"MFA users, which are in the estate's user-keys directory. Keys that you supplied aren't "
 	"saved there, so they aren't included, and a warning names their users.\n\n"
 	"An existing file is overwritten only if you specify --replace. If the command fails, it "
-	"doesn't leave a partial file.\n\n"
+	"doesn't leave a partial file.\n\n" AGING_HELP,
+    .details =
 	"A snapshot doesn't include client configuration files, CA certificate files, or client "
 	"logs. When you load it on a host that has no configuration, a default configuration is "
 	"created. To preserve this host's client settings, also copy the etc subdirectory of the "
@@ -230,7 +236,7 @@ const struct command command_snapshot_load = {
 	"are still missing.\n\n"
 	"If the estate is shared, it is replaced in the database for all hosts, and existing "
 	"invitation files remain valid. To load the snapshot only on this host, run 'localhsm "
-	"leave' first.",
+	"leave' first.\n\n" AGING_HELP,
     .details =
 	"A snapshot doesn't include the client configuration. If this host has no configuration, "
 	"the command creates one for the clusters in the snapshot, and shows its path in the "
