@@ -5,6 +5,7 @@ speaks of the options that the table has; the man page speaks of the same ones.
 usage: help.py MAN_DIRECTORY
 """
 
+import glob
 import os
 import re
 import subprocess
@@ -163,6 +164,14 @@ class ManTest(unittest.TestCase):
                 for metavar in command.positionals():
                     self.assertRegex(section(text, "SYNOPSIS"), rf"\b{metavar}\b")
                     self.assertRegex(section(text, "OPTIONS"), rf"(?m)^ +{metavar}\b")
+
+    def test_every_page_turns_off_hyphenation(self):
+        """mandoc never hyphenates, so this test looks for the requests that groff needs."""
+        paths = glob.glob(f"{MAN_DIRECTORY}/*.1") + glob.glob(f"{MAN_DIRECTORY}/../*.[57]")
+        self.assertTrue(paths)
+        for path in paths:
+            with self.subTest(path=path), open(path, encoding="utf-8") as page:
+                self.assertIn("\n.hlm 0\n.cflags 0 -\n", page.read().partition(".Sh NAME")[0])
 
     def test_check_page_lists_every_rule_once_under_its_area(self):
         text = section(self.text_of("localhsm-check"), "RULES")
