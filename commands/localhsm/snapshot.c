@@ -179,9 +179,9 @@ static int run_load(struct command_context *context, const struct args *args, st
 }
 
 #define AGING_HELP                                                                                 \
-	"A snapshot ages, because the estate's clock keeps running after you save it. When you "   \
-	"load the snapshot, backups and imported key material that have expired are deleted, as "  \
-	"are backups and KMS keys whose scheduled deletion is due."
+	"A snapshot ages, because its clock keeps running. Loading it deletes the backups and "    \
+	"imported key material that have expired, and the backups and KMS keys whose scheduled "   \
+	"deletion is due."
 
 const struct command command_snapshot_save = {
     .path = "snapshot save",
