@@ -47,7 +47,7 @@ feature_tests = {
   'migration/copies': ['thorough'],
   'migration/in_place': [],
   'migration/in_place_run': ['long'],
-  'migration/interference': ['long'],
+  'migration/interference': ['long', 'exhaustive'],
   'migration/kms_run': ['long'],
   'migration/runbook': ['long', 'exhaustive'],
   'migration/runbook_faults': ['long'],
@@ -114,7 +114,6 @@ feature_tests += is_sanitized ? {} : {'drill/mutation': ['long'], 'migration/run
 # In these files, the cases that are marked with @lab.exhaustive form a second test, in the 'exhaustive' suite.
 partly_exhaustive = [
   'migration/awkward_hosts',
-  'migration/interference',
   'migration/kms_run',
   'migration/runbook_drill',
   'migration/runbook_faults',

@@ -202,7 +202,6 @@ class InterferenceTest(lab.LabTest):
                         and re.search(action.at, call)):
                     yield f"{method} {name} before command {position}, {call}", name, position, weight
 
-    @lab.exhaustive
     def test_random_interference(self):
         chance, pattern = random.Random(lab.SEED), os.environ.get("LOCALHSM_TEST_TRIALS", "")
         remaining = int(os.environ.get("LOCALHSM_TEST_ROUNDS", "6"))
