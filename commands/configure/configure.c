@@ -185,7 +185,8 @@ static int check_address(const char *address, struct error *err)
 
 	if (address[0] == '\0')
 		return error_raise(err, ERR_USAGE,
-		    "invalid value '' for '-a <HSM_ENI_IP>...'\n\n  tip: " ADDRESS_HINT);
+		    "invalid value '' for '-a <HSM_ENI_IP>...': the address is "
+		    "empty. " ADDRESS_HINT);
 	if (strspn(address, allowed) == strlen(address))
 		return 0;
 	if (inet_pton(AF_INET6, address, &v6) == 1)

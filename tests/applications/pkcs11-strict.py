@@ -244,8 +244,9 @@ class Hsm1Test(StrictCase):
         source = self.estate.clusters["source"]
         clone = self.estate.lab_command("up", "--clone-of", source, "--name", "copy", "--hsm-type", "hsm1.medium").data
         self.derive(p.kdf((1, COUNTER)), more={ck.TOKEN: True, ck.LABEL: "derived", ck.EXTRACTABLE: False})
+        logins = {**ALICE, **{"DESTINATION_" + name: value for name, value in ALICE.items()}}
         self.estate.ask("key", "replicate", "--filter", "attr.label=derived", "--source-cluster-id", source,
-                        "--destination-cluster-id", clone["cluster-id"], as_user=ALICE)
+                        "--destination-cluster-id", clone["cluster-id"], as_user=logins)
 
 
 if __name__ == "__main__":
