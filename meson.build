@@ -55,7 +55,8 @@ threads = dependency('threads')
 libpq = dependency('libpq', required: get_option('postgres'))
 microhttpd = dependency('libmicrohttpd', version: '>=0.9.73', required: get_option('endpoint'))
 libcbor = dependency('libcbor', version: '>=0.8', required: get_option('endpoint'))
-p11_kit = dependency('p11-kit-1', required: false)
+# Without p11-kit's header, Meson omits the PKCS #11 library, and every target and test that depends on the library.
+p11_kit = dependency('p11-kit-1', required: false, disabler: true)
 has_postgres = libpq.found()
 has_endpoint = microhttpd.found() and libcbor.found()
 summary({

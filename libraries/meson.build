@@ -4,6 +4,8 @@ subdir('openssl')
 
 if p11_kit.found()
   subdir('pkcs11')
+else
+  pkcs11_module = disabler()
 endif
 
 subdir('java')

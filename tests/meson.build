@@ -7,16 +7,16 @@ check = dependency('check', version: '>=0.15', required: must_have)
 python = find_program('/usr/bin/python3', 'python3', required: must_have)
 bash = find_program('bash', required: must_have)
 missing = []
-foreach name, found : {'check': check, 'p11-kit-1': p11_kit, 'python3': python, 'bash': bash}
+foreach name, found : {'check': check, 'python3': python, 'bash': bash}
   if not found.found()
     missing += name
   endif
 endforeach
 if missing.length() > 0
-  summary('tests', 'off, for want of ' + ', '.join(missing) + ': scripts/deps test installs it')
+  summary('Tests', 'off: they need ' + ', '.join(missing))
   subdir_done()
 endif
-summary('tests', 'on')
+summary('Tests', 'on')
 
 # Link the many small test programs with gold, which is faster. Installed binaries use the default linker.
 fast_linker = declare_dependency(link_args: cc.get_supported_link_arguments('-fuse-ld=gold'))
@@ -66,6 +66,9 @@ test_env = base_env + {'LOCALHSM_TEST_EVP': evp.full_path()}
 # A test that uses test_env must list these targets in `depends`, so that `meson test` builds them first. The
 # test checks/depends enforces this.
 tested = [programs, evp]
+# A test that can also run without the PKCS #11 library uses these instead of pkcs11_module.
+optional_pkcs11 = p11_kit.found() ? [pkcs11_module] : []
+optional_pkcs11_env = p11_kit.found() ? {'LOCALHSM_TEST_PKCS11': pkcs11_module.full_path()} : {}
 
 if get_option('share-crypto')
   test('runner/share_crypto', python, args: files('runner/share_crypto.py'), depends: tested, env: test_env,
@@ -81,7 +84,7 @@ subdir('robust')
 
 foreach name : ['session', '3des', 'demo', 'install', 'opt']
   test('runbooks' / name, bash, args: tests / 'runbooks' / name + '.sh',
-    depends: [tested, man_pages, migrate_script, pkcs11_module, openssl_libraries, has_java ? [jce, jce_native] : []],
+    depends: [tested, man_pages, migrate_script, optional_pkcs11, openssl_libraries, has_java ? [jce, jce_native] : []],
     env: test_env, suite: ['runbooks', name == 'install' ? 'thorough' : []], timeout: 120)
 endforeach
 
@@ -120,8 +123,12 @@ subdir('java')
 subdir('docs')
 
 subdir('checks')
-subdir('postgres')
-subdir('browser')
+if has_postgres
+  subdir('postgres')
+endif
+if has_endpoint
+  subdir('browser')
+endif
 
 unsanitized_names = []
 foreach row : unsanitized
@@ -132,7 +139,8 @@ foreach row : unsanitized
 endforeach
 
 # If the build omits some tests, a name that matches no test isn't necessarily a mistake.
-has_all_tests = tests_java and has_archives and 'engine' in openssl_modules and not is_sanitized
+has_all_tests = (has_endpoint and has_postgres and p11_kit.found() and tests_java and has_archives and
+  'engine' in openssl_modules and not is_sanitized)
 test('runner/names', python, suite: 'static', args: [files('runner/names.py'), 'check', meson.project_build_root(),
   has_all_tests ? unsanitized_names : '--partial'])
 

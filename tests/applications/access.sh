@@ -40,6 +40,7 @@ localhsm snapshot load --replace s >/dev/null
 signs || fail "nor after a snapshot: $(cat sign.err)"
 
 step 'temporary estates have the same group'
+"$applications/../lib/bin/need-package" libmicrohttpd-dev
 as_guest=(setpriv --reuid "$other" --regid "$other" --groups "$group" cloudhsm-cli key list)
 localhsm run --crypto-user "$PIN" -- "${as_guest[@]}" >/dev/null || fail "nor list keys under 'run'"
 CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=$PIN localhsm drill --only key-list:1:throttled -- "${as_guest[@]}" >drill.json ||

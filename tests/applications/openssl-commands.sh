@@ -183,6 +183,7 @@ decrypts second
 key set-attribute --filter attr.label=second attr.class=private-key --name decrypt --value false
 fails_with 'attribute decrypt is not true' decrypts second
 grep -q "Set it with 'cloudhsm-cli key set-attribute'" "$LOCALHSM_HOME/client/run/cloudhsm-$program.log"*
+"$applications/../lib/bin/need-package" libmicrohttpd-dev
 if localhsm run --network -- env OPENSSL_CONF="$PWD/hsm.cnf" \
 	openssl pkeyutl "${options[@]}" -decrypt -inkey second.key -in secret -out plain 2>summary; then
 	fail 'the key decrypted'

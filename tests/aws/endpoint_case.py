@@ -28,6 +28,7 @@ import boto3
 from botocore.config import Config
 from botocore.exceptions import ClientError
 
+import unavailable
 from lab import Lab
 
 REGION = "us-east-1"
@@ -54,6 +55,7 @@ class EndpointTest(unittest.TestCase):
     def setUpClass(cls):
         # boto3 clients leave their connections open, which would cause resource warnings.
         warnings.simplefilter("ignore", ResourceWarning)
+        unavailable.need_endpoint()
         raise_loopback()
         cls.lab = Lab()
         cls.addClassCleanup(cls.lab.close)

@@ -53,6 +53,8 @@ endif
 test('docs/readme', python, args: files('readme.py'), depends: tested, env: test_env + own_crypto, suite: 'runbooks',
   timeout: 120)
 
+test('docs/readme_cli', python, args: files('readme_cli.py'), depends: tested, env: test_env, suite: 'runbooks')
+
 test('docs/guesses', python, args: [files('guesses.py'), fidelity_page], depends: tested, env: base_env,
   suite: 'table')
 

@@ -153,6 +153,7 @@ def run(shell, text, substitutes_aws=False):
                            stdin=commands, stdout=output, stderr=subprocess.STDOUT, start_new_session=True, check=False)
             output.seek(0)
             printed = output.read().decode().replace(f"{top}/home", HOME_OF_THE_PAGE)
+    unavailable.skip_if_endpoint_was_needed(printed)
     return split_output(printed)
 
 

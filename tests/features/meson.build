@@ -137,12 +137,20 @@ other_targets = {
 # dump the tables.
 table_readers = ['check/rules']
 
-# Every test depends on the PKCS #11 library, because the programs can find it in the build directory by themselves.
+# These tests load the PKCS #11 library, so a build without that library doesn't define them.
+pkcs11_users = ['apply/known_keys', 'drill/applications', 'drill/isolation', 'drill/mutation', 'drill/service',
+  'drill/supervision', 'drill/verdicts', 'plan/truth', 'rehearsal/guesses', 'rehearsal/verdict', 'strict/leniencies',
+  'verify/verdicts']
+
+# If the PKCS #11 library is built, every test depends on it, because the programs can find it by themselves.
 foreach script, suites : feature_tests
+  if script in pkcs11_users and not p11_kit.found()
+    continue
+  endif
   reads_tables = script in table_readers
   settings = {
-    'depends': [tested, reads_tables ? dumps : [], pkcs11_module, other_targets.get(script, [])],
-    'env': test_env + (reads_tables ? table_env : {}) + {'LOCALHSM_TEST_PKCS11': pkcs11_module.full_path()},
+    'depends': [tested, reads_tables ? dumps : [], optional_pkcs11, other_targets.get(script, [])],
+    'env': test_env + (reads_tables ? table_env : {}) + optional_pkcs11_env,
     'timeout': 300,
     'priority': 'long' in suites ? 10 : 0,
   }

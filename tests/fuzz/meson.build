@@ -13,6 +13,9 @@ foreach name, target : {
   'translate': {'runs': 300, 'links': [tables['localhsm'], cli]},
   'twin': {'runs': 300, 'mutator': json_mutator},
 }
+  if name in ['cbor', 'http'] and not has_endpoint
+    continue
+  endif
   paths = []
   foreach kind, module : 'loads' in target ? openssl_modules : {}
     paths += '-D@0@_PATH="@1@"'.format(kind.to_upper(), module.full_path())

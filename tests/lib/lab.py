@@ -322,6 +322,7 @@ class Estate:
         result = Result(command, done.returncode, done.stdout, done.stderr)
         if done.returncode == SANITIZER_STATUS or done.returncode < 0:
             raise CommandFailed(f"crashed: {result}")
+        unavailable.skip_if_endpoint_was_needed(done.stdout + done.stderr)
         if self.schema:
             self.schema.check(self)
         if check and done.returncode != 0:

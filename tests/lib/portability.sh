@@ -56,6 +56,7 @@ build_with() {
 run_tests() {
 	rm -f "$work/build/meson-logs/testlog"*
 	status=0
-	CK_TIMEOUT_MULTIPLIER=10 $launcher meson test -C "$work/build" --no-rebuild --timeout-multiplier 10 "$@" || status=$?
+	CK_TIMEOUT_MULTIPLIER=10 $launcher meson test -C "$work/build" --no-rebuild --setup all --timeout-multiplier 10 "$@" ||
+		status=$?
 	cat "$work/build/meson-logs/testlog"*.json | python3 "$tree/tests/runner/summary.py" && return "$status"
 }

@@ -5,12 +5,15 @@ import http.client
 import json
 import subprocess
 
+import unavailable
+
 HEADERS = {"Authorization": "AWS4-HMAC-SHA256 Credential=test/20260101/us-east-1/kms/aws4_request"}
 
 
 @contextlib.contextmanager
 def serve(estate):
     """Starts the server and yields its process, whose 'port' attribute is the port that it listens on."""
+    unavailable.need_endpoint()
     with subprocess.Popen([estate.lab.program("localhsm"), "serve", "--port", "0"], env=estate.environment(),
                           stdout=subprocess.PIPE, encoding="utf-8") as server:
         try:

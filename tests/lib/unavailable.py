@@ -15,3 +15,14 @@ def inherited():
     """Returns the variables with which Python finds the stub modules, for an environment that is built from scratch."""
     stubs = os.environ.get("LOCALHSM_TEST_STUBS")
     return {"PYTHONPATH": stubs} if stubs else {}
+
+
+def need_endpoint():
+    """Skips the whole test if the build has no endpoint, which the commands serve, run, and drill need."""
+    need_package("libmicrohttpd-dev")
+
+
+def skip_if_endpoint_was_needed(output):
+    """Skips the whole test if the build has no endpoint, and the output shows that a command asked for it."""
+    if "-Dendpoint=enabled" in output:
+        need_endpoint()

@@ -19,6 +19,9 @@ foreach name, option : {'released/released': '-k', 'released/released/further': 
     depends: [programs, pkcs11_module, openssl_libraries, has_java ? jce : []],
     env: released_env, suite: ['robust', option == '-k' ? [] : 'thorough'], timeout: 600, priority: 10)
 endforeach
+if not has_postgres
+  subdir_done()
+endif
 test('released/shared', python, args: files('shared.py'),
   depends: [programs, pkcs11_module, openssl_libraries, has_java ? jce : []],
   env: released_env, suite: 'postgres', timeout: 900, priority: 5)

@@ -119,7 +119,8 @@ def print_targets(build, *names):
     tests = {test["name"]: test for test in introspect(build, "tests")}
     if unknown := [name for name in names if name not in tests]:
         return (f"There is no test named {', '.join(unknown)}. A test's name is its path under 'tests' without the "
-                f"extension, such as unit/client/wait. To list the names, run 'meson test -C {build} --list'.")
+                f"extension, such as unit/client/wait. To list the names, run 'meson test -C {build} "
+                "--setup all --list'.")
     needed = {target for name in names for target in tests[name]["depends"]}
     paths = [path for target in introspect(build, "targets") if target["id"] in needed for path in target["filename"]]
     print(*(os.path.relpath(os.path.realpath(path), os.path.realpath(build)) for path in paths))

@@ -29,6 +29,9 @@ SIGNALS = STOP_SIGNALS | {signal.SIGCHLD}
 # Python, nohup, or a shell's job control may have set these signals to be ignored. The test must start with their
 # default actions.
 OFTEN_IGNORED = {signal.SIGPIPE, signal.SIGXFSZ, signal.SIGHUP, signal.SIGINT, signal.SIGQUIT}
+USER_SETTINGS = ("CLOUDHSM_ROLE", "CLOUDHSM_PIN", "DESTINATION_CLOUDHSM_ROLE", "DESTINATION_CLOUDHSM_PIN",
+                 "LOCALHSM_HOME", "LOCALHSM_CLIENT", "LOCALHSM_ADMIN_PASSWORD", "LOCALHSM_ERROR_DETAIL",
+                 "AWS_PROFILE", "AWS_DEFAULT_PROFILE", "AWS_REGION", "AWS_DEFAULT_REGION", "AWS_DEFAULT_OUTPUT")
 HERE = os.path.dirname(os.path.abspath(__file__))
 SANITIZER_OPTIONS = {
     # With intercept_tls_get_addr, the leak checker of clang 14 sometimes crashes on the thread-local storage of a
@@ -43,6 +46,13 @@ SANITIZER_OPTIONS = {
 # Matches real sanitizer errors. The log files also contain harmless notices, for example if a process is killed during
 # its leak check.
 FINDING = re.compile("ERROR: |FATAL: |WARNING: ThreadSanitizer|runtime error: |CHECK failed")
+
+
+def ignore_user_settings():
+    """Keeps the test away from the user's estate, credentials, and locale."""
+    for name in USER_SETTINGS:
+        os.environ.pop(name, None)
+    os.environ.update(AWS_CONFIG_FILE=os.devnull, AWS_SHARED_CREDENTIALS_FILE=os.devnull, LC_ALL="C.UTF-8")
 
 
 def adopt_orphans():
@@ -145,6 +155,7 @@ def reports(log):
 def main(command):
     signal.pthread_sigmask(signal.SIG_BLOCK, SIGNALS)
     adopt_orphans()
+    ignore_user_settings()
     scratch = os.environ["TMPDIR"] = tempfile.mkdtemp(prefix="t")
     try:
         # Make the directory world-writable, because some tests run as several users.

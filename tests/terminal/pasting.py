@@ -9,6 +9,7 @@ import os
 import signal
 
 import lab
+import unavailable
 from lab import ALICE, LOGIN_ALICE, PASSWORD
 from terminal import Terminal
 
@@ -85,6 +86,7 @@ class InputTest(lab.LabTest):
             terminal.expect("the limit is 4094 bytes")
 
     def test_ctrl_c_ends_the_script(self):
+        unavailable.need_endpoint()
         self.add_appliance()
         for command, prompt in (
                 (f"cloudhsm-cli {LOGIN}", "password:"), ("localhsm up", "password:"),

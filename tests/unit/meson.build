@@ -33,7 +33,7 @@ unit_tests = {
     'key-protection', 'key-quorum', 'limited', 'mtls', 'partition', 'permission', 'policy', 'quorum',
     'quorum-held-token', 'session-keys', 'sign', 'user-key', 'user-limits', 'user-rejections', 'user-replicate',
     'wrap'],
-  'server': ['address', 'routes', 'signature'],
+  'server': has_endpoint ? ['address', 'routes', 'signature'] : ['address'],
   'store': ['changes', 'clock', 'key-count', 'locks', 'lost', 'medium', 'store', 'transaction'],
 }
 

@@ -5,6 +5,7 @@ import os
 
 import recipes
 import signing
+import unavailable
 from lab import ALICE, PASSWORD
 
 PRELUDE = f"""set -u
@@ -31,6 +32,7 @@ DRILLED = signing.recipe("drilled", make_estate)
 
 class DrillCase(signing.SharedLab):
     def setUp(self):
+        unavailable.need_endpoint()
         self.estate = self.lab.estate(DRILLED)
 
     def shared_file(self, name):
