@@ -230,14 +230,14 @@ const struct command command_snapshot_load = {
 	"then lost, so save a snapshot first if you might need them. The replacement is atomic, "
 	"even if the power fails or you interrupt the command. Sessions that are still using the "
 	"old estate get an error on their next command.\n\n"
-	"The snapshot's signing keys are added to the estate's user-keys directory. Existing key "
-	"files are never overwritten: each registered key gets the name USERNAME.pem, and a file "
-	"that had that name gets a numbered name. A warning names the users whose signing keys "
-	"are still missing.\n\n"
 	"If the estate is shared, it is replaced in the database for all hosts, and existing "
 	"invitation files remain valid. To load the snapshot only on this host, run 'localhsm "
 	"leave' first.\n\n" AGING_HELP,
     .details =
+	"The snapshot's signing keys are added to the estate's user-keys directory. Existing key "
+	"files are never overwritten: each registered key gets the name USERNAME.pem, and a file "
+	"that had that name gets a numbered name. A warning names the users whose signing keys "
+	"are still missing.\n\n"
 	"A snapshot doesn't include the client configuration. If this host has no configuration, "
 	"the command creates one for the clusters in the snapshot, and shows its path in the "
 	"'config' output field. The command also rewrites the configuration if the restored "
