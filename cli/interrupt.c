@@ -23,8 +23,8 @@
 static _Thread_local volatile sig_atomic_t is_sleep_interrupted;
 static atomic_int caught_signal; /* The number of the signal that was caught, or 0. */
 static volatile sig_atomic_t is_deferred;
-/* The actions that interrupt_hold() replaced, by signal number. They handle a second signal. */
-static struct sigaction replaced_actions[NSIG];
+/* The action for SIGINT that interrupt_hold() replaced. It handles a second Ctrl-C. */
+static struct sigaction replaced_action;
 
 static void on_signal_during_sleep(int number UNUSED)
 {
@@ -34,9 +34,14 @@ static void on_signal_during_sleep(int number UNUSED)
 static void on_termination_signal(int number, siginfo_t *info, void *context UNUSED)
 {
 	caught_signal = number;
-	sigaction(number, &replaced_actions[number], NULL);
-	if (number == SIGINT && info->si_code == SI_KERNEL)
+	/*
+	 * Only Ctrl-C, which the kernel sends, lets the next one end the process. A program may
+	 * repeat its signal: timeout(1) signals both its child and its process group.
+	 */
+	if (number == SIGINT && info->si_code == SI_KERNEL) {
+		sigaction(SIGINT, &replaced_action, NULL);
 		is_deferred = 1;
+	}
 }
 
 static bool is_interrupted(void *context UNUSED)
@@ -90,7 +95,8 @@ void interrupt_hold(struct ports *ports)
 	for (size_t i = 0; i < sizeof(signals) / sizeof(signals[0]); i++) {
 		if (sigaction(signals[i], NULL, &saved) == 0 && saved.sa_handler != SIG_IGN &&
 		    saved.sa_sigaction != on_termination_signal)
-			sigaction(signals[i], &action, &replaced_actions[signals[i]]);
+			sigaction(
+			    signals[i], &action, signals[i] == SIGINT ? &replaced_action : NULL);
 	}
 	ports->is_interrupted = is_interrupted;
 	ports->sleep = sleep_interruptibly;

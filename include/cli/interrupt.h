@@ -14,8 +14,8 @@ void interrupt_end_sleep(struct ports *ports);
 
 /*
  * From now on the first Ctrl-C, or request to end, does not end the process: the ports
- * `is_interrupted` and `sleep` report it. The second one ends the process. Signals that are ignored
- * stay ignored.
+ * `is_interrupted` and `sleep` report it. Only a second Ctrl-C ends the process. Signals that are
+ * ignored stay ignored.
  */
 void interrupt_hold(struct ports *ports);
 /* The signal that interrupt_hold has caught, or 0. */

@@ -104,7 +104,10 @@ class CommandTest(DrillCase):
                               stdout=subprocess.PIPE, stderr=terminal[1],
                               preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL)) as drill:
             signing.wait_for(self.outside / "pids")
-            drill.send_signal(number)
+            # Programs such as timeout(1) send their signal more than once.
+            for _ in range(20):
+                drill.send_signal(number)
+                time.sleep(0.001)
             output = drill.communicate()[0]
             return drill.returncode, output
 
