@@ -11,7 +11,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -83,13 +82,8 @@ static bool can_save(const struct command *command, enum output_format format)
  */
 static void discard_report(const struct command *command, const char *path)
 {
-	char real[PATH_MAX];
-	struct stat status;
-
-	if (can_save(command, OUTPUT_JUNIT) && can_save(command, format_of_file(path)) &&
-	    realpath(path, real) && stat(real, &status) == 0 && S_ISREG(status.st_mode) &&
-	    unlink(real) != 0)
-		(void)!truncate(real, 0);
+	if (can_save(command, OUTPUT_JUNIT) && can_save(command, format_of_file(path)))
+		file_discard(path);
 }
 
 void output_discard_reports(const struct command *command, char *const *words)

@@ -84,11 +84,21 @@ void file_source_close(struct source *source);
  * renaming it. A failure leaves the old contents intact and returns ERR_FILE_WRITE.
  *
  * Symbolic links are followed. A special file, such as /dev/stdout or a FIFO, is written directly.
- * The umask applies to 'mode'. Temporary files that killed processes left in the directory are
- * removed.
+ * The umask applies to 'mode'. If 'mode' gives the group access, the file keeps its group where
+ * possible. Temporary files that killed processes left in the directory are removed.
  */
 MUST_CHECK int file_write(const char *path, const void *data, size_t len, mode_t mode,
     const struct file_owner *owner, struct error *err);
+/*
+ * Add this flag to 'mode' when you edit a file. An existing file then keeps its mode and, as far as
+ * this user may set them, its owner and group.
+ */
+#define FILE_KEEP_ACCESS ((mode_t)1 << 16)
+/*
+ * Deletes the file that file_write() would replace, or else tries to empty it. Leaves a special
+ * file alone, even /dev/stdout if it is redirected to a regular file.
+ */
+void file_discard(const char *path);
 
 /*
  * A draft is a file that has been written to disk but isn't yet visible at its path. It lets a

@@ -17,7 +17,7 @@
 #include <unistd.h>
 
 #define CONFIG_SIZE_MAX (1024U * 1024U)
-#define FILE_MODE 0600
+#define FILE_MODE (0600 | FILE_KEEP_ACCESS)
 #define INDENT 2
 #define REASON_MAX 256
 #define LOCK_WAIT_MS 30000

@@ -109,7 +109,8 @@ static int make_draft(const char *path, const struct bytes *text, const struct f
 
 	if (text->len == 0 || bytes_failed(text))
 		return error_raise(err, ERR_MEMORY);
-	if (file_draft_make(path, text->data, text->len, 0600, owner, draft, &cause) != 0)
+	if (file_draft_make(
+		path, text->data, text->len, 0600 | FILE_KEEP_ACCESS, owner, draft, &cause) != 0)
 		return error_raise(err, ERR_CONFIG_WRITE, path, error_reason(&cause, path).text);
 	return 0;
 }

@@ -63,6 +63,19 @@ static int set_owner(int fd, const struct file_owner *owner)
 	return owner && owner->for_all ? fchmod(fd, FILE_MODE_FOR_ALL) : 0;
 }
 
+/* Lets the users of the file 'old' use its replacement. Only root can keep another user as owner.
+ */
+static void keep_access(int fd, const struct stat *old, mode_t mode, const struct file_owner *owner)
+{
+	if (mode & (FILE_KEEP_ACCESS | S_IRWXG))
+		(void)!fchown(fd, (uid_t)-1, old->st_gid);
+	if (!(mode & FILE_KEEP_ACCESS) || (owner && owner->for_all))
+		return;
+	(void)fchmod(fd, old->st_mode & ACCESSPERMS);
+	if (!owner)
+		(void)!fchown(fd, old->st_uid, (gid_t)-1);
+}
+
 /* Formats the /proc path that refers to an open file descriptor. */
 static void proc_path_of(int fd, char proc_path[PROC_PATH_SIZE])
 {
@@ -147,11 +160,13 @@ static int open_draft(struct file_draft *draft, mode_t mode, const struct file_o
 	    (access(draft->target, W_OK) != 0 || !can_be_replaced(draft->target, &status)))
 		return -1;
 	file_temporary_sweep(draft->target);
-	draft->fd = open_unnamed(draft->target, mode);
+	draft->fd = open_unnamed(draft->target, mode & ALLPERMS);
 	if (draft->fd < 0)
-		draft->fd = file_temporary_open(draft->target, mode, &draft->name);
+		draft->fd = file_temporary_open(draft->target, mode & ALLPERMS, &draft->name);
 	if (draft->fd < 0 || set_owner(draft->fd, owner) != 0)
 		return -1;
+	if (exists)
+		keep_access(draft->fd, &status, mode, owner);
 	file_share(draft->fd, draft->target);
 	return 0;
 }
@@ -331,6 +346,17 @@ int file_draft_end(struct file_draft *draft, bool replacing, struct error *err)
 		rc = fail(draft, err);
 	file_draft_drop(draft);
 	return rc;
+}
+
+void file_discard(const char *path)
+{
+	char *target = file_resolve(path);
+	struct stat status;
+
+	if (target && file_descriptor_named(target) < 0 && stat(target, &status) == 0 &&
+	    S_ISREG(status.st_mode) && unlink(target) != 0)
+		(void)!truncate(target, 0);
+	free(target);
 }
 
 int file_write(const char *path, const void *data, size_t len, mode_t mode,

@@ -437,11 +437,9 @@ static int sign_proofs(struct approval_job *job)
 	return rc;
 }
 
-static int sign_file(struct approval_job *job, struct store *store, const struct stat *old)
+static int sign_file(struct approval_job *job, struct store *store)
 {
-	const struct file_owner owner = {old->st_uid, old->st_gid, false};
 	struct bytes text = BYTES_INIT;
-	const mode_t mask = umask(0); /* Clear the umask so that the file keeps its mode. */
 	int rc = token_file_read_any(job->request->path, &job->file, job->err);
 
 	if (rc == 0)
@@ -451,15 +449,13 @@ static int sign_file(struct approval_job *job, struct store *store, const struct
 	if (rc == 0) {
 		json_print(job->file.root, 2, &text);
 		bytes_append_char(&text, '\n');
-		rc = bytes_failed(&text)
-			 ? error_raise(job->err, ERR_MEMORY)
-			 : file_write(job->request->path, text.data, text.len, old->st_mode & 0777,
-			       geteuid() == 0 ? &owner : NULL, job->err);
+		rc = bytes_failed(&text) ? error_raise(job->err, ERR_MEMORY)
+					 : file_write(job->request->path, text.data, text.len,
+					       0600 | FILE_KEEP_ACCESS, NULL, job->err);
 		/* A missing key doesn't explain a failure to write the file. */
 		if (rc != 0)
 			job->request->lacks_saved_key = false;
 	}
-	umask(mask);
 	bytes_done(&text);
 	return rc;
 }
@@ -472,7 +468,7 @@ int approve_file(struct estate *estate, struct approve *request, struct error *e
 	    .keys = keys,
 	    .n_keys = request->n_key_paths,
 	    .saved = {.home = request->home}};
-	struct stat old = {.st_mode = 0600};
+	struct stat status;
 	int rc = 0;
 
 	if (!keys)
@@ -482,7 +478,7 @@ int approve_file(struct estate *estate, struct approve *request, struct error *e
 		rc = given_key_read(request->key_paths[i], &keys[i], err);
 	request->signed_by = json_new_array();
 	request->required = 1;
-	if (stat(request->path, &old) == 0 && !S_ISREG(old.st_mode))
+	if (stat(request->path, &status) == 0 && !S_ISREG(status.st_mode))
 		rc = FAIL(&job,
 		    "The token file %s cannot be signed in place, because it isn't a regular file. "
 		    "Specify a regular file",
@@ -494,7 +490,7 @@ int approve_file(struct estate *estate, struct approve *request, struct error *e
 	if (rc == 0)
 		rc = store_begin(estate_store(estate), STORE_NO_FLUSH, err);
 	if (rc == 0)
-		rc = sign_file(&job, estate_store(estate), &old);
+		rc = sign_file(&job, estate_store(estate));
 	store_rollback(estate_store(estate));
 	json_free(job.file.root);
 	quorum_approval_free(job.file.approval);

@@ -88,6 +88,13 @@ class VerdictTest(LabTest):
         estate.run("localhsm", "check", "--save", "link.xml")
         self.assertIn(b"<testcase", estate.read("target.xml"))
 
+    def test_report_can_be_saved_through_a_link_to_standard_output(self):
+        estate = self.lab.estate("hsm2m")
+        os.symlink("/dev/stdout", estate.path("link.xml"))
+        estate.write("log", "earlier\n")
+        estate.run("sh", "-c", "localhsm check --save link.xml >>log")
+        self.assertRegex(estate.read("log"), b"(?s)^earlier\n.*<testcase")
+
     def test_doctor(self):
         estate = self.lab.estate("hsm2m")
         tests, data = self.junit(estate, "doctor")

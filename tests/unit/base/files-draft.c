@@ -8,6 +8,7 @@
 #include "files-fixture.h"
 
 #include <fcntl.h>
+#include <grp.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -103,6 +104,29 @@ START_TEST(cannot_replace_another_users_file_in_a_sticky_directory)
 	ck_assert_str_eq(err.text, "a: Operation not permitted");
 	ck_assert_int_eq(seteuid(0), 0);
 	assert_contents("a", "old");
+}
+END_TEST
+
+START_TEST(edited_file_keeps_its_mode_and_group)
+{
+	const gid_t team = 2000;
+	struct error err = ERROR_INIT;
+	struct stat status;
+
+	if (setgroups(1, &team) != 0) {
+		puts("skipped: only root can join another group");
+		return;
+	}
+	write_ok("a", "old");
+	ck_assert_int_eq(chown("a", 0, team), 0);
+	ck_assert_int_eq(chmod("a", 0660), 0);
+	ck_assert_int_eq(chmod(".", 0777), 0);
+	ck_assert_int_eq(seteuid(65534), 0);
+	ck_assert_int_eq(file_write("a", "x", 1, 0600 | FILE_KEEP_ACCESS, NULL, &err), 0);
+	ck_assert_int_eq(seteuid(0), 0);
+	ck_assert_int_eq(stat("a", &status), 0);
+	ck_assert_uint_eq(status.st_gid, team);
+	ck_assert_uint_eq(status.st_mode & ALLPERMS, 0660);
 }
 END_TEST
 
@@ -217,6 +241,7 @@ int main(void)
 	tcase_add_test(tests, file_created_after_the_draft_is_replaced);
 	tcase_add_test(tests, unwritable_path_fails_when_the_draft_is_created);
 	tcase_add_test(tests, cannot_replace_another_users_file_in_a_sticky_directory);
+	tcase_add_test(tests, edited_file_keeps_its_mode_and_group);
 	tcase_add_test(tests, fifo_is_written_only_when_the_draft_is_placed);
 	tcase_add_test(tests, only_abandoned_temporary_files_are_removed);
 	tcase_add_test(tests, next_write_cleans_up_after_a_killed_writer);
