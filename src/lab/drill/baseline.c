@@ -127,12 +127,14 @@ static int adapt_isolation(
     struct setup *setup, const struct drill_run *run, bool *has_adapted, struct error *err)
 {
 	const struct obstacles obstacles = obstacles_find(setup, 0);
-	int rc = 0;
+	int rc;
 
 	*has_adapted = false;
 	if (obstacles.crosses_mounts && run->status != 0)
 		return isolation_allow_rename(setup, has_adapted, err);
-	if (obstacles.needs_public_directory && !obstacles.explanation)
+	rc = isolation_switch_substitute(setup, run->status != 0,
+	    obstacles.explanation || obstacles.needs_public_directory, has_adapted, err);
+	if (rc == 0 && !*has_adapted && obstacles.needs_public_directory && !obstacles.explanation)
 		rc = landlock_allow_public(setup, has_adapted, err);
 	if (rc == 0 && !*has_adapted && run->status != 0)
 		rc = isolation_fall_back(setup, has_adapted, err);

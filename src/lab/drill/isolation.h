@@ -33,6 +33,12 @@ MUST_CHECK int isolation_begin(struct setup *setup, struct error *err);
 MUST_CHECK int isolation_allow_rename(
     const struct setup *setup, bool *has_changed, struct error *err);
 /*
+ * If an overlay is missing, switches between Landlock and read-only mounts when the first baseline
+ * run suggests that the other protection suits the command better, and then sets '*has_changed'.
+ */
+MUST_CHECK int isolation_switch_substitute(const struct setup *setup, bool has_failed,
+    bool is_obstructed, bool *has_changed, struct error *err);
+/*
  * After the first baseline run has failed, tries another treatment of the targets of the user's
  * links. Sets '*has_changed' to false if there is nothing left to try.
  */

@@ -63,7 +63,7 @@ WATCH_ONLY = {f"{name} without Landlock": [*machine, *WITHOUT_LANDLOCK] for name
 ALL_MODES = {name: machine for name, machine in (MACHINES | WATCH_ONLY).items() if name != "container"}
 NO_MOUNTS = WITHOUT_MOUNTS, WATCH_ONLY
 EACH_MODE = WITH_MOUNTS, *NO_MOUNTS
-# With mounts but no overlays, the drill skips the surroundings of a directory, and can't copy every link's target.
+# With mounts but no overlays, the drill uses Landlock, or makes directories read-only.
 WITH_OVERLAYS = WITH_MOUNTS if has_overlays() else {}
 COPYING_MODES = WITH_OVERLAYS, *NO_MOUNTS
 
@@ -121,7 +121,8 @@ class EstateTest(IsolationCase):
                     [ "$(keys data)$(keys kek)" = '[][]' ]""")
                 trial, = data["trials"]
                 self.assertEqual((trial["fault-met"], trial["verdict"]), (True, "recovered"))
-                self.assertEqual(data["protection"], "mount-namespace" if name in WITH_MOUNTS else "redirection")
+                mounting = WITH_OVERLAYS if LANDLOCK_VERSION >= 3 else WITH_MOUNTS
+                self.assertEqual(data["protection"], "mount-namespace" if name in mounting else "redirection")
                 self.assertIn("are shared", data["not-protected"])
 
     def test_original_estate_and_client_paths_resolve_to_private_copies(self):
@@ -339,7 +340,8 @@ class DirectoryTest(IsolationCase):
         rename = f"{sys.executable} -ISc 'import os, sys; os.rename(*sys.argv[1:])' \"$(mktemp)\""
         # A mount in the parent directory prevents an overlay there, as for a directory directly below /.
         os.mkdir(self.estate.dir + "/disk")
-        machine = [*WITH_MOUNTS["root"], *with_mount("-t", "tmpfs", "none", self.estate.dir + "/disk")]
+        machine = [*WITH_MOUNTS["root"], *with_mount("-t", "tmpfs", "none", self.estate.dir + "/disk"),
+                   *WITHOUT_LANDLOCK]
         for target in "new", "~/new":
             self.passes(machine, f'{rename} {target}; carol')
         self.assertEqual((os.listdir(self.estate.work), os.listdir(self.user)), (["script.sh"], [".local"]))
@@ -417,7 +419,7 @@ except OSError:
             for machine in machines:
                 self.assertIn("changed your own estate",
                               self.estate.run(*machine, *WITHOUT_LANDLOCK, *drill, env=self.env).data)
-            if "root" in WITH_MOUNTS:
+            if "root" in WITH_OVERLAYS:
                 with_network = [*AS_ROOT, "sh", "-ec", 'echo 0 >/proc/sys/user/max_net_namespaces; exec "$@"', "sh"]
                 self.assertIn("changed your own estate", self.estate.run(*with_network, *drill, env=self.env).data)
 
@@ -528,7 +530,7 @@ class LinkTest(OutsideCase):
         for name in "pending", "retried":
             (self.outside / name).mkdir()
             os.symlink(self.outside / name, self.estate.path(name))
-        result = self.keeps_originals(one_of(self, WITH_MOUNTS), """touch pending/a; ln pending/a retried/$$
+        result = self.keeps_originals(one_of(self, WITH_OVERLAYS), """touch pending/a; ln pending/a retried/$$
             old=$(realpath pending); cp -a "$old" "$old.new"; rm -r "$old"; mv "$old.new" "$old" """)
         self.assertTrue(result is None or result.data["protection"] == "mount-namespace")
 
@@ -592,7 +594,7 @@ class LinkTest(OutsideCase):
 
     def test_rename_that_fails_only_in_a_trial_causes_a_warning(self):
         os.symlink(self.secret.parent, self.estate.path("secrets"))
-        for machine in one_of(self, WITH_MOUNTS):
+        for machine in one_of(self, WITH_OVERLAYS):
             result = self.start(machine, "carol || ln script.sh secrets/retry", "drill", *ONE_TRIAL)
             self.assertIn("user-create:1:throttled might have failed only because of the drill", result.stderr)
 
@@ -616,6 +618,54 @@ class LinkTest(OutsideCase):
             os.symlink("missing", link)
             os.utime(link, (0, 0), follow_symlinks=False)
         self.keeps_originals(one_of(self, *EACH_MODE), "[ $(find old ~/old -mtime +30 | wc -l) = 2 ]")
+
+
+@unittest.skipUnless("root" in WITH_MOUNTS, "it needs mount namespaces")
+class MissingOverlayTest(OutsideCase):
+    """Mounts a volume next to 'secrets', so that their parent can't have an overlay."""
+
+    def drill_in(self, directory, script, *prefix):
+        job, volume = self.outside / directory, self.outside / "volume"
+        for path in job, volume:
+            path.mkdir(parents=True, exist_ok=True)
+        (job / "job.sh").write_text(PRELUDE + f"set -e; {script}; carol")
+        before = files_of(self.outside)
+        result = self.estate.run(*AS_ROOT, *with_mount("-t", "tmpfs", "none", str(volume)), *prefix, "localhsm",
+                                 "drill", *ONE_TRIAL, "--", "bash", "job.sh", cwd=job, env=self.env)
+        self.assertEqual(files_of(self.outside), before)
+        return result
+
+    def assertCopiedOrReadOnly(self, directory, script):
+        self.assertIn(f"couldn't write to {self.secret}", self.drill_in(directory, script, *WITHOUT_LANDLOCK).data)
+        if LANDLOCK_VERSION < 3:
+            self.skipTest("it needs Landlock")
+        self.assertEqual(self.drill_in(directory, script).data["protection"], "redirection")
+
+    def test_parent_is_protected(self):
+        self.assertCopiedOrReadOnly("job", "echo new >../secrets/admin")
+
+    def test_checkout_is_protected(self):
+        (self.outside / ".git").mkdir()
+        self.assertCopiedOrReadOnly("deploy/job", "up=..; echo new >$up/$up/secrets/admin")
+
+    def test_relative_path_in_the_script_is_protected(self):
+        os.mkfifo(self.secret.with_name("pipe"))
+        self.assertCopiedOrReadOnly("deploy/job", "echo new >../../secrets/admin")
+
+    def test_surroundings_of_a_target_are_protected(self):
+        (self.outside / "config").mkdir()
+        os.symlink(self.outside / "config", self.estate.path("config"))
+        self.assertCopiedOrReadOnly(self.estate.work, "echo new >config/../secrets/admin")
+
+    def test_hard_coded_path_to_the_working_directory_still_works(self):
+        for script in f"touch {self.outside}/job/new", f"touch new; [ -e {self.outside}/job/new ]":
+            result = self.drill_in("job", script)
+            self.assertEqual(result.data["protection"], "mount-namespace")
+            self.assertIn(f"read-only for the command: {self.outside}", result.stderr)
+
+    @unittest.skipIf(LANDLOCK_VERSION < 3, "it needs Landlock")
+    def test_read_only_mount_does_not_hide_the_commands_own_failure(self):
+        self.assertIn("exit status 3", self.drill_in("job", "touch ../new; exit 3").data)
 
 
 class CorrectScriptTest(OutsideCase):

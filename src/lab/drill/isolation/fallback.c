@@ -64,11 +64,11 @@ int fallback_share_named(const struct setup *setup, struct error *err)
 bool fallback_has_mirror(const struct setup *setup, const struct user_link *link)
 {
 	const struct isolation *isolation = setup->isolation;
+	const struct private_directory *outer =
+	    directories_containing(&isolation->others, link->target);
 
 	return link->leads_out && !find_protected(isolation, link->target) &&
-	       !trees_contain(&isolation->guarded, link->target) &&
-	       !trees_contain(&isolation->shared, link->target) &&
-	       directories_containing(&isolation->others, link->target) &&
+	       !trees_contain(&isolation->shared, link->target) && outer && !outer->has_overlay &&
 	       links_lead_to_copy(setup, link->target);
 }
 
@@ -103,16 +103,21 @@ static bool share_rewritten(const struct setup *setup)
 	return isolation->shared.count > isolation->n_named;
 }
 
+void fallback_reset(struct isolation *isolation)
+{
+	isolation->shared.count = isolation->n_named;
+	isolation->read_only.count = 0;
+	isolation->has_tried_originals = false;
+}
+
 bool fallback_advance(const struct setup *setup)
 {
 	struct isolation *isolation = setup->isolation;
 	const bool was_sharing = isolation->shared.count > isolation->n_named;
 	const bool is_sharing = !isolation->has_tried_originals && share_rewritten(setup);
 
+	if (!is_sharing)
+		fallback_reset(isolation);
 	isolation->has_tried_originals = true;
-	if (!is_sharing) {
-		isolation->shared.count = isolation->n_named;
-		isolation->read_only.count = 0;
-	}
 	return is_sharing || was_sharing;
 }

@@ -157,6 +157,42 @@ static bool has_private_below(
 	return path_within(directory->path, isolation->directory) != NULL;
 }
 
+/* Returns true if the command can reach the directory by a relative path, without any link. */
+static bool has_relative_path(const struct isolation *isolation, const char *directory)
+{
+	for (size_t i = 0; i < isolation->n_links; i++) {
+		if (!isolation->links[i].path && path_within(directory, isolation->links[i].target))
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Protects the directory that was added last, which can't have an overlay. With mounts, a mirror
+ * isn't enough, because a relative path from the working directory still leads to the original.
+ */
+static void do_without_overlay(
+    const struct setup *setup, const struct private_directory *directory, bool is_nested)
+{
+	struct isolation *isolation = setup->isolation;
+	const char *path = directory->path;
+	/* A mirror around other directories would prevent their overlays. */
+	const bool lacks_mirror =
+	    directory->is_optional ||
+	    (directory->is_target && !is_nested && has_private_below(isolation, directory));
+	const bool is_reachable = lacks_mirror || has_relative_path(isolation, path);
+
+	if (lacks_mirror)
+		isolation->others.count--;
+	if (is_reachable && file_exists(path) && !directory_is_public(path))
+		drill_names_add(setup->pool, &isolation->without_overlay, path);
+	/* Only a mount can exempt a path of --use-original from a guarded directory. */
+	if ((is_reachable || !directory->is_target) && isolation->substitute == SUBSTITUTE_NONE)
+		isolation->substitute = landlock_is_complete() && isolation->n_named == 0
+					    ? SUBSTITUTE_TRY_LANDLOCK
+					    : SUBSTITUTE_READ_ONLY;
+}
+
 /* Adds a directory to the arrangement with an overlay or a mirror, unless it needs neither. */
 static int add_directory(
     const struct setup *setup, const struct private_directory *directory, struct error *err)
@@ -184,10 +220,7 @@ static int add_directory(
 	if (added->has_overlay && can_mount(setup))
 		return 0;
 	added->has_overlay = false;
-	/* For the same reason, a mirror around other directories would prevent their overlays. */
-	if (added->is_optional ||
-	    (added->is_target && !is_nested && has_private_below(isolation, added)))
-		others->count--;
+	do_without_overlay(setup, directory, is_nested);
 	return 0;
 }
 
@@ -197,10 +230,34 @@ static int add_directories(const struct setup *setup, struct error *err)
 	int rc = 0;
 
 	isolation->others.count = 0;
+	if (isolation->has_mounts)
+		isolation->without_overlay.count = 0;
 	isolation->has_mounts = isolation->has_mounts && can_mount(setup);
 	for (size_t i = 0; rc == 0 && i < isolation->wanted.count; i++)
 		rc = add_directory(setup, &isolation->wanted.items[i], err);
 	return rc;
+}
+
+/* Replaces the mounts with Landlock, if they fail or if Landlock substitutes for an overlay. */
+static int choose_protection(const struct setup *setup, struct error *err)
+{
+	struct isolation *isolation = setup->isolation;
+
+	/* add_directories() has tested only the overlays, and not every read-only mount. */
+	if (!can_mount(setup))
+		isolation->substitute = SUBSTITUTE_LANDLOCK;
+	else if (isolation->substitute != SUBSTITUTE_TRY_LANDLOCK &&
+		 isolation->substitute != SUBSTITUTE_LANDLOCK)
+		return 0;
+	/* The directories that lose their overlays must stay guarded. */
+	for (size_t i = 0; i < isolation->others.count; i++) {
+		if (isolation->others.items[i].has_overlay)
+			drill_names_add(setup->pool, &isolation->without_overlay,
+			    isolation->others.items[i].path);
+	}
+	isolation->has_mounts = false;
+	isolation->why_no_mounts = "one of the directories can't have an overlay mount";
+	return add_directories(setup, err);
 }
 
 /* Returns the path of the overlay mount that contains the working directory, or NULL. */
@@ -264,6 +321,8 @@ static int move_temporary(const struct setup *setup, bool *has_moved, struct err
 static void list_guarded(struct pool *pool, struct isolation *isolation)
 {
 	isolation->guarded.count = 0;
+	for (size_t i = 0; i < isolation->without_overlay.count; i++)
+		drill_names_add(pool, &isolation->guarded, isolation->without_overlay.items[i]);
 	for (size_t i = 0; i < isolation->read_only.count; i++)
 		drill_names_add(pool, &isolation->guarded, isolation->read_only.items[i]);
 	for (size_t i = 0; i < isolation->covers.count; i++)
@@ -304,16 +363,15 @@ static int arrange(const struct setup *setup, struct error *err)
 	rc = copy_working_directory(setup, err);
 	if (rc == 0)
 		rc = add_directories(setup, err);
-	/*
-	 * add_directories() has tested only the overlays. A mirror also needs a read-only mount of
-	 * its original, so test all mounts together, and do without them if that fails.
-	 */
-	if (rc == 0 && isolation->has_mounts && has_mirror(isolation) && !can_mount(setup)) {
-		isolation->has_mounts = false;
-		rc = add_directories(setup, err);
-	}
+	if (rc == 0 && isolation->has_mounts)
+		rc = choose_protection(setup, err);
 	if (rc != 0)
 		return rc;
+	if (isolation->has_mounts)
+		isolation_warn_about(setup,
+		    "The drill can't mount an overlay on these paths, so they are read-only for "
+		    "the command: ",
+		    &isolation->without_overlay, "");
 	list_guarded(setup->pool, isolation);
 	list_disconnected(setup->pool, isolation);
 	rc = isolation->has_mounts ? choose_temporary(setup, err) : landlock_prepare(setup, err);
@@ -369,6 +427,7 @@ static int give_up_mounts(const struct setup *setup, bool *has_changed, struct e
 	if (!*has_changed)
 		return 0;
 	isolation->has_mounts = false;
+	isolation->substitute = SUBSTITUTE_LANDLOCK;
 	isolation->why_no_mounts =
 	    "the command needs a rename or hard link that fails in a mount namespace";
 	return arrange(setup, err);
@@ -379,6 +438,25 @@ int isolation_allow_rename(const struct setup *setup, bool *has_changed, struct 
 	const int rc = move_temporary(setup, has_changed, err);
 
 	return rc != 0 || *has_changed ? rc : give_up_mounts(setup, has_changed, err);
+}
+
+int isolation_switch_substitute(const struct setup *setup, bool has_failed, bool is_obstructed,
+    bool *has_changed, struct error *err)
+{
+	struct isolation *isolation = setup->isolation;
+
+	/* Landlock must stay if it keeps the command from reaching the user's own server. */
+	if (isolation->substitute == SUBSTITUTE_TRY_LANDLOCK && (has_failed || is_obstructed) &&
+	    !isolation->landlock.protects_ports)
+		isolation->substitute =
+		    is_obstructed ? SUBSTITUTE_READ_ONLY : SUBSTITUTE_TRY_READ_ONLY;
+	else if (isolation->substitute == SUBSTITUTE_TRY_READ_ONLY && has_failed && is_obstructed)
+		isolation->substitute = SUBSTITUTE_LANDLOCK;
+	else
+		return 0;
+	*has_changed = isolation->has_mounts = true;
+	fallback_reset(isolation);
+	return arrange(setup, err);
 }
 
 int isolation_fall_back(const struct setup *setup, bool *has_changed, struct error *err)

@@ -293,14 +293,14 @@ int links_finish(const struct setup *setup, struct error *err)
 		const struct private_directory *outer =
 		    directories_containing(&isolation->others, link->target);
 		/* With mounts, only a rewritten link leads to a mirror. */
-		const bool is_private =
-		    outer && (link->path || !isolation->has_mounts || directory_is_guarded(outer));
+		const bool is_private = outer && (link->path || !isolation->has_mounts);
 
 		if (link->path && outer && !outer->has_overlay)
 			rc = copy_if_overlaid(setup, link->path, err);
 		if (links_is_rewritten(setup, link))
 			drill_names_add(setup->pool, &isolation->uncopied, link->path);
 		if (link->leads_out && !is_private &&
+		    !trees_contain(&isolation->guarded, link->target) &&
 		    !trees_contain(&isolation->shared, link->target))
 			drill_names_add(setup->pool, &isolation->exposed, link->target);
 	}

@@ -171,6 +171,15 @@ static bool restore_workspace(const struct setup *setup, const char *mounted)
 		   mount(".", workspace, "", MS_BIND, NULL) == 0);
 }
 
+static bool mount_all_read_only(const struct setup *setup, const struct drill_names *paths)
+{
+	for (size_t i = 0; i < paths->count; i++) {
+		if (!mount_read_only(paths->items[i]) || !restore_workspace(setup, paths->items[i]))
+			return false;
+	}
+	return true;
+}
+
 static bool mount_working_directory(const struct setup *setup, const char *sandbox)
 {
 	const char *directory = setup->isolation->directory;
@@ -194,6 +203,9 @@ bool mounts_enter(const struct setup *setup, const char *sandbox)
 	/* An overlay around a path of --use-original would hide the original, so open it first. */
 	for (size_t i = 0; i < isolation->n_named; i++)
 		originals[i] = open(isolation->shared.items[i], O_PATH | O_CLOEXEC);
+	/* These mounts come first, so that the overlays inside them stay writable. */
+	if (!mount_all_read_only(setup, &isolation->without_overlay))
+		return false;
 	for (size_t i = 0; i < isolation->others.count; i++) {
 		const struct private_directory *other = &isolation->others.items[i];
 
@@ -212,11 +224,7 @@ bool mounts_enter(const struct setup *setup, const char *sandbox)
 			MS_BIND | MS_REC, NULL) != 0)
 			return false;
 	}
-	for (size_t i = 0; i < isolation->read_only.count; i++) {
-		if (!mount_read_only(isolation->read_only.items[i]) ||
-		    !restore_workspace(setup, isolation->read_only.items[i]))
-			return false;
-	}
-	return mount_working_directory(setup, sandbox) &&
+	return mount_all_read_only(setup, &isolation->read_only) &&
+	       mount_working_directory(setup, sandbox) &&
 	       covers_mount(&isolation->covers, sandbox) && chdir(isolation->directory) == 0;
 }

@@ -65,12 +65,13 @@ static const char *explain_path(const struct setup *setup, const char *path)
 	if (path_within(setup->request->workspace, path) ||
 	    access(file_exists(path) ? path : parent, W_OK) != 0)
 		return NULL;
-	if (outer && !outer->has_overlay && !outer->is_target && isolation->has_mounts)
+	if (isolation->has_mounts && (trees_contain(&isolation->without_overlay, path) ||
+					 (outer && !outer->has_overlay && !outer->is_target)))
 		return pool_format(setup->pool,
-		    "The command couldn't write to %s. The drill made the directory %s read-only, "
-		    "because it couldn't create a private copy of that directory. Keep the file in "
-		    "the working directory instead.",
-		    shown, obstacles_quote_path(setup->pool, outer->path));
+		    "The command couldn't write to %s. The drill made the original read-only, "
+		    "because it couldn't mount a private copy in its place. Keep the file in the "
+		    "working directory instead.",
+		    shown);
 	if (isolation->has_mounts)
 		return NULL;
 	if (trees_contain(&isolation->guarded, path))

@@ -19,6 +19,10 @@
  * - A correct command may change any other original, such as a log file that is too large to copy.
  *   If a link leads there, it is named before the command runs. A change causes a warning.
  *
+ * Mounts must never leave an original writable that the mirrors would have replaced. If a directory
+ * can't have its overlay, the drill therefore uses Landlock, or else mounts the directory
+ * read-only.
+ *
  * If the first run fails because of the chosen arrangement, the drill tries another one.
  */
 #ifndef LOCALHSM_LAB_DRILL_ISOLATION_PRIVATE_H
@@ -40,9 +44,8 @@
 struct private_directory {
 	const char *path; /* The absolute path, with symbolic links resolved. */
 	/*
-	 * True if write protection for this directory is optional. An optional directory is left
-	 * unprotected if an overlay can't be mounted on it. If the system has no mount namespaces,
-	 * this exemption applies only to world-writable directories such as /tmp.
+	 * True for the parent of the working directory. It gets no mirror in a mount namespace. If
+	 * it is a world-writable directory such as /tmp, only an overlay can protect it.
 	 */
 	bool is_optional;
 	/*
@@ -129,6 +132,16 @@ struct copy {
 	struct drill_names pending, directories;
 };
 
+/* The protection that replaces a missing overlay. It changes only in the order of this list. */
+enum overlay_substitute {
+	SUBSTITUTE_NONE,
+	SUBSTITUTE_TRY_LANDLOCK,  /* This is preferred, because the command can write to copies. */
+	SUBSTITUTE_TRY_READ_ONLY, /* The command failed, perhaps because it uses hard-coded paths.
+				   */
+	SUBSTITUTE_READ_ONLY,     /* Landlock is unavailable, or it obstructed the command. */
+	SUBSTITUTE_LANDLOCK,      /* The mounts failed, or they obstructed the command. */
+};
+
 struct isolation {
 	const char *directory; /* The working directory, with symbolic links resolved. */
 	struct covers covers;
@@ -146,10 +159,13 @@ struct isolation {
 	struct drill_names shared, read_only;
 	size_t n_named;
 	bool has_tried_originals;
+	enum overlay_substitute substitute;
 
 	/* The remaining fields describe the current arrangement. */
 	struct private_directories others; /* The private directories besides the working one. */
 	struct drill_names guarded;
+	/* The originals that Landlock or a read-only mount guards in place of an overlay. */
+	struct drill_names without_overlay;
 	struct drill_names exposed;  /* The link targets that have no copy. */
 	struct drill_names uncopied; /* See struct drill. */
 	/* The originals to which the directories above the mirrors link. */
@@ -274,6 +290,8 @@ bool fallback_has_mirror(const struct setup *setup, const struct user_link *link
  * links. The next call restores the copies. Returns false if it changed nothing.
  */
 bool fallback_advance(const struct setup *setup);
+/* Restores the copies, and lets fallback_advance() start again. */
+void fallback_reset(struct isolation *isolation);
 
 /* mounts.c */
 
