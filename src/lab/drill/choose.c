@@ -125,8 +125,7 @@ static int check_not_documented(const char *only, struct error *err)
 	if (id < 0 || id >= GUESS_COUNT || !guess_is_documented((enum guess_id)id))
 		return 0;
 	return error_raisef(err, ERR_RUN,
-	    "There is no trial named '%s', because AWS documents the behavior. %s Remove this "
-	    "trial "
+	    "There is no trial named '%s', because AWS's behavior is known. %s Remove this trial "
 	    "from --only",
 	    only, guess_text((enum guess_id)id));
 }

@@ -88,7 +88,7 @@ class KnownFaultsTest(DrillCase):
             localhsm kms import-key-material --key-id "$key" --import-token "$(jq -r .ImportToken parameters)" \\
                 --encrypted-key-material fileb://wrapped --expiration-model KEY_MATERIAL_DOES_NOT_EXPIRE""")
         result = self.run_drill("sh import.sh", "--only", "guess:KMS_ED25519")
-        self.assertIn("because AWS documents the behavior", " ".join((result.stdout + result.stderr).split()))
+        self.assertIn("because AWS's behavior is known", " ".join((result.stdout + result.stderr).split()))
         result = self.estate.run("localhsm", "run", "--guess", "KMS_ED25519", "--", "sh", "import.sh")
         self.assertIn("UnsupportedOperationException", result.stderr)
 
