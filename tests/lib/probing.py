@@ -67,7 +67,9 @@ class Recording:
 
     def reword(self, name, text=None):
         """Replaces the error message of a step that failed. By default, the message gets the prefix REWORDED."""
-        self.steps[name]["out"] = json.dumps({"error_code": 1, "data": text or REWORDED + self.data(name)})
+        step = self.steps[name]
+        message = re.search(r'"data": (".*")', step["out"])[1]
+        step["out"] = step["out"].replace(message, json.dumps(text or REWORDED + json.loads(message)))
 
 
 def error_row(name):
