@@ -24,7 +24,8 @@ NO_RECORDING = "Nobody has contributed measurements from a real cluster yet.\n"
 AREAS = {4: "Users and login", 5: "Keys", 7: "Quorum, MFA and mutual TLS"}
 # Error numbers in these areas that only Client SDK 3, the libraries, or localhsm report. cloudhsm-cli never does.
 OF_OTHER_PROGRAMS = {426, 534, *range(440, 500), *range(550, 600), *range(741, 800)}
-SHARES = {"half": 1 / 2, "three-fifths": 3 / 5, "two-thirds": 2 / 3, "three-quarters": 3 / 4}
+SHARES = {"a tenth": 1 / 10, "a fifth": 1 / 5, "a third": 1 / 3, "two-fifths": 2 / 5, "half": 1 / 2,
+          "three-fifths": 3 / 5, "two-thirds": 2 / 3, "three-quarters": 3 / 4}
 # Maps each API area to the source files that raise its errors. CloudHSM Classic is omitted because errors.def already
 # marks its errors as guesses.
 API_AREAS = {"cloudhsmv2": ["src/api/cloudhsmv2/*.c", "src/estate/**/*.c"], "KMS": ["src/api/kms/*.c", "src/kms/*.c"],
