@@ -95,6 +95,8 @@ static int load(
 
 	if (rc == 0)
 		rc = host_open_estate(&app->host, false, err);
+	if (rc == 0 && fresh->expired)
+		rc = snapshot_list_expired(app->host.estate, fresh->expired, err);
 	if (rc == 0 && fresh->has_users_client)
 		return keep_client(context, err);
 	return rc == 0 ? client_host_configure(context, app, &is_configured, err) : rc;

@@ -10,6 +10,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+struct bytes;
 struct command_context;
 struct error;
 struct host;
@@ -20,6 +21,7 @@ struct scratch;
 /* Describes the initial contents of a temporary estate. Unused fields are NULL or zero. */
 struct fresh_contents {
 	const char *snapshot;
+	struct bytes *expired; /* Receives the lines from snapshot_list_expired(). */
 	const char *plan_path;
 	/* The parsed --apply file. Its resources are created after any snapshot has been loaded. */
 	struct lab_plan *plan;

@@ -150,6 +150,7 @@ struct run {
 	 * temporary estate, these directories are hidden from it.
 	 */
 	struct bytes places;
+	struct bytes expired; /* The snapshot's contents that had expired when it was loaded. */
 	struct scratch scratch;
 	struct child child;
 	/* The estate's clock and lag before the command starts. They are read only for --strict. */
@@ -344,6 +345,7 @@ static int prepare(struct run *run, struct error *err)
 	if (rc != 0)
 		return rc;
 	run->contents.region = run->aws.region;
+	run->contents.expired = &run->expired;
 	/* From here on, defer Ctrl-C so that the temporary directory can be removed. */
 	interrupt_hold(&app->host.ports);
 	app->host.ports.progress = NULL;
@@ -477,6 +479,8 @@ static void summarize(struct run *run)
 		context_warn(run->context, AWS_SUBSTITUTE_NOTICE);
 	for (enum risk risk = 0; risk < RISK_COUNT; risk++)
 		summary.is_turned_off[risk] = is_turned_off(run->args, risk);
+	if (summary.has_failed && run->child.exit_request == 0)
+		summary.expired = bytes_text(&run->expired);
 	check_waits(run, &summary);
 	rc = run_summarize_diagnostics(&run->scratch, &summary, &failure);
 	bytes_done(&summary.pending);
@@ -527,6 +531,7 @@ static int run_command(struct command_context *context, const struct args *args,
 		summarize(&run);
 	if (rc != 0 && interrupt_signal() != 0)
 		child_set_signal(&run.child, interrupt_signal());
+	bytes_done(&run.expired);
 	aws_settings_done(&run.aws);
 	host_close(&app->host);
 	if (workspace_remove(&run.scratch, &failure) != 0)
@@ -590,9 +595,10 @@ const struct command command_run = {
 	"standard error, and is limited to 15 errors and 5 notes. The last error is listed first, "
 	"because it probably stopped the command. If a note came after that error, the newest "
 	"note is listed first instead. Errors that were retried successfully, or that "
-	"are usually side effects of another failure, are listed last. Input that might be a "
-	"password is replaced with '...'. With lag, the summary also lists the operations that are "
-	"still in progress.\n\n"
+	"are usually side effects of another failure, are listed last. The summary shows the "
+	"option values of commands that take no secret, and replaces possible passwords with "
+	"'...'. It also lists the operations that are still in progress, and the contents of the "
+	"snapshot that had expired when it was loaded.\n\n"
 	"If the command succeeds, the summary shows only three kinds of mistake, which never "
 	"change the exit status: a command that would be invalid on any cluster, a command that "
 	"failed because its session's login had failed, and a quorum token that was generated "
@@ -601,7 +607,10 @@ const struct command command_run = {
 	"tested.\n\n"
 	"Even if the command succeeds, 'localhsm run' warns about behavior that is slow or "
 	"unreliable on a real cluster, such as searching for a key before every signature. For "
-	"the exact rules, see PRODUCTION WARNINGS in localhsm-pkcs11(7).\n\n"
+	"the exact rules, see PRODUCTION WARNINGS in localhsm-pkcs11(7). The warning "
+	"change-during-join applies to scripts that run with lag. It reports a change to a user, a "
+	"quorum value, or a mutual TLS setting that a joining HSM missed, unless the script "
+	"repeats the change after the HSM has joined.\n\n"
 	"Unless you specify --network, the command runs in a network namespace that has only a "
 	"loopback interface. In that namespace, non-root users can't use sudo. If your estate is "
 	"stored in PostgreSQL, the command can connect to the database only through a Unix "

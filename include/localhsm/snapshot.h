@@ -59,6 +59,11 @@ MUST_CHECK int snapshot_load(const char *home, const char *path, bool replace,
     const struct file_owner *owner, const struct ports *ports, struct snapshot_contents *contents,
     struct error *err);
 /*
+ * Appends a line for each backup, KMS key, or imported key material that has expired since the
+ * snapshot was saved. Call this before any other transaction on the estate that was loaded.
+ */
+MUST_CHECK int snapshot_list_expired(struct estate *estate, struct bytes *lines, struct error *err);
+/*
  * Gives each registered signing key its plain file name (see localhsm/key-files.h). Call this after
  * loading a snapshot, and before a rehearsal, which looks for keys only under those names.
  */

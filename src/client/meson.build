@@ -8,6 +8,7 @@ sources = files(
   'entry.c',
   'fault.c',
   'hsm-info.c',
+  'joining.c',
   'links.c',
   'mtls.c',
   'pem.c',

@@ -276,6 +276,7 @@ struct fan_out {
 	 * "key-delete". 'subject' is the affected username or key label, or NULL.
 	 */
 	const char *kind, *subject;
+	const char *item; /* Names the changed user or service in a warning, if 'subject' is NULL. */
 	uint64_t deleted_key; /* The reference of the key that the request deletes, or 0. */
 	/*
 	 * An optional callback that runs once inside the transaction, before 'each' is called for
@@ -375,6 +376,8 @@ struct hsm_ids {
 struct hsm_ids connection_name_hsms(const struct connection *connection, uint32_t mask);
 /* Warns the user if a change succeeded but didn't reach every HSM. */
 void connection_report_change(struct connection *connection, const struct fan_out *fan_out);
+/* Tells 'localhsm run' if a joining HSM missed the change, or has now received it (joining.c). */
+void connection_report_joining(const struct connection *connection, const struct fan_out *change);
 /* Warns the user if a login succeeded but didn't reach every HSM. */
 void connection_report_login(struct connection *connection);
 /*

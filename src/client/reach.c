@@ -211,6 +211,7 @@ void connection_report_change(struct connection *connection, const struct fan_ou
 		remedy = REMEDY_APPROVE_AGAIN;
 	if (fan_out->only || remedy == REMEDY_NONE)
 		return;
+	connection_report_joining(connection, fan_out);
 	add_missed_links(connection, fan_out, &report);
 	add_absent_hsms(connection, &report);
 	if (report.misses)

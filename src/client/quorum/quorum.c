@@ -359,7 +359,7 @@ int quorum_set_value(struct connection *connection, enum quorum_service service,
     const struct quorum_approval *approval, struct error *err)
 {
 	struct setting setting = {service, value, approval};
-	struct fan_out fan_out = {.kind = "quorum-set-value",
+	struct fan_out fan_out = {.kind = "quorum-set-value", .item = quorum_service_name(service),
 	    .each = set_each, .context = &setting, .approvals = {approval}};
 
 	if (value >= QUORUM_MIN)
@@ -390,8 +390,8 @@ int connection_register(struct connection *connection, const struct bytes *publi
     const struct token_proofs *proofs, struct error *err)
 {
 	struct registration registration = {public_key, &proofs->proofs[0]};
-	struct fan_out fan_out = {
-	    .kind = "user-register", .each = register_each, .context = &registration};
+	struct fan_out fan_out = {.kind = "user-register", .item = connection->username,
+	    .each = register_each, .context = &registration};
 
 	return connection_fan_out(connection, &fan_out, err);
 }

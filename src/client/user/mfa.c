@@ -79,6 +79,7 @@ int connection_change_mfa(struct connection *connection, const struct mfa_change
 {
 	struct change change = {.wanted = wanted, .public_key = public_key, .proofs = proofs};
 	struct fan_out fan_out = {.kind = "user-change-mfa",
+	    .item = change.user.name,
 	    .each = change_each,
 	    .context = &change,
 	    .absent = ERR_USER_UNKNOWN,

@@ -257,6 +257,7 @@ static int read_file(struct summary *summary, const char *path, struct error *er
 		} else if (diagnostic.kind == DIAGNOSTIC_WITHDRAWAL && diagnostic.request != 0) {
 			withdraw_request(&summary->errors, diagnostic.request);
 			withdraw_request(&summary->notes, diagnostic.request);
+			withdraw_request(&summary->warnings, diagnostic.request);
 		} else if (is_wanted(summary->request, &diagnostic)) {
 			add_diagnostic(summary, &diagnostic);
 		}
@@ -526,10 +527,33 @@ static void explain_failure(struct summary *summary)
 	print_omissions(summary);
 }
 
+static void print_lines(struct summary *summary, const char *label, const char *lines)
+{
+	for (const char *end; (end = strchr(lines, '\n')) != NULL; lines = end + 1)
+		print_sentences(
+		    summary, label, pool_format(&summary->pool, "%.*s", (int)(end - lines), lines));
+}
+
+static void print_expired(struct summary *summary)
+{
+	const char *expired = summary->request->expired;
+
+	if (!expired || expired[0] == '\0')
+		return;
+	print_sentences(summary, "\n" LABEL,
+	    "Some of the snapshot's contents expired before the command started, because the "
+	    "estate's clock keeps running after a snapshot is saved.");
+	print_lines(summary, "  Expired", expired);
+	print_sentences(summary, "  Hint",
+	    "If the command needs one of these resources, create the snapshot again. Before you "
+	    "save it, protect its backups with 'localhsm cloudhsmv2 modify-backup-attributes "
+	    "--backup-id ID --never-expires'. Schedule deletions, and import key material that "
+	    "expires, in the test itself.");
+}
+
 static void print_waits(struct summary *summary)
 {
 	const struct run_summary *request = summary->request;
-	char *rest = (char *)request->pending.data;
 
 	if (request->untested_operation)
 		print_sentences(summary, "\n" LABEL,
@@ -542,14 +566,11 @@ static void print_waits(struct summary *summary)
 		return;
 	print_sentences(
 	    summary, "\n" LABEL, "The command failed before these operations finished.");
-	for (const char *line = strsep(&rest, "\n"); rest; line = strsep(&rest, "\n"))
-		print_sentences(summary, "  In progress", line);
-	print_sentences(
-	    summary, "  Likely cause", "The command used a resource before it was ready.");
-	print_sentences(summary, "  Fix",
-	    "After each such operation, repeat a describe call until the resource reaches its "
-	    "final "
-	    "state, such as ACTIVE for an HSM or READY for a backup.");
+	print_lines(summary, "  In progress", bytes_text(&request->pending));
+	print_sentences(summary, "  Hint",
+	    "If the step that failed needs one of these operations, wait for the operation first. "
+	    "Repeat a describe call until the resource reaches its final state, such as ACTIVE for "
+	    "an HSM or READY for a backup.");
 }
 
 static void print_warnings(struct summary *summary)
@@ -656,6 +677,7 @@ int run_summarize_diagnostics(
 		request->n_warnings = summary.warnings.count;
 		if (summary.errors.count + summary.notes.count > 0)
 			explain_failure(&summary);
+		print_expired(&summary);
 		print_waits(&summary);
 		if (request->n_warnings > 0)
 			print_warnings(&summary);
