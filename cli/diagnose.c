@@ -4,11 +4,10 @@
 #include "base/diagnostic.h"
 #include "base/names.h"
 #include "base/redact.h"
-#include "base/text.h"
 #include "cli/parse.h"
 #include "cli/shell.h"
-#include "cli/style/style.h"
 #include "cli/tokenise.h"
+#include "cli/usage.h"
 
 #include <string.h>
 
@@ -103,41 +102,81 @@ static void describe_failure(const struct shell *shell, const char *path, struct
 }
 
 /*
- * Returns true if the error quotes only an unknown option or subcommand that isn't a misplaced
- * password. The summary shows no arguments, so the reader needs that word to find the command.
+ * Returns the length of the unknown option or subcommand at the start of the rejected text, or 0 if
+ * the text might be a misplaced password. The reader needs that name to find the command.
  */
-static bool quotes_only_a_name(const struct shell *shell, const struct parsed *parsed)
+static size_t mistyped_name_length(const struct shell *shell, const struct parsed *parsed)
 {
 	const struct usage *usage = &parsed->usage;
+	const size_t len = strspn(usage->word, "-abcdefghijklmnopqrstuvwxyz");
+	const bool is_name = usage->fault == USAGE_UNKNOWN_COMMAND ||
+			     (usage->fault == USAGE_UNKNOWN_OPTION && usage->word[0] == '-');
 
-	if (parsed->outcome != PARSE_USAGE || parsed->path[0] == '\0' ||
-	    shell->redaction.takes_secret ||
-	    style_of_path(shell->program, parsed->path) != &style_clap)
-		return false;
-	return (usage->fault == USAGE_UNKNOWN_COMMAND ||
-		   (usage->fault == USAGE_UNKNOWN_OPTION && starts_with(usage->word, "--"))) &&
-	       strspn(usage->word, "-abcdefghijklmnopqrstuvwxyz") >= usage->word_len;
+	if (!is_name || parsed->path[0] == '\0' || shell->redaction.takes_secret ||
+	    !strchr("=,", usage->word[len]) || redact_has_credential(usage->word))
+		return 0;
+	return len < usage->word_len ? len : usage->word_len;
 }
 
-static void explain_error(const struct shell *shell, const struct parsed *parsed,
-    bool hides_message, struct bytes *cause, struct bytes *fix)
+/*
+ * Appends the parser's error message. The only input in that message is the rejected text, so the
+ * other words are never redacted.
+ */
+static void append_usage_error(const struct shell *shell, const struct words *words,
+    const struct parsed *parsed, struct bytes *out)
+{
+	const struct usage *usage = &parsed->usage;
+	struct bytes word = BYTES_INIT, message = BYTES_INIT;
+	struct parsed safe = *parsed;
+	size_t start;
+
+	/* For an ambiguous option, 'word' is a whole message. It quotes a value only after '='. */
+	if (usage->word && (usage->fault != USAGE_AMBIGUOUS || strchr(usage->word, '='))) {
+		const size_t len =
+		    usage->word == bytes_text(&parsed->text) ? parsed->text.len : usage->word_len;
+		const size_t name_len = mistyped_name_length(shell, parsed);
+		struct error rest = ERROR_INIT;
+
+		error_raisef(
+		    &rest, ERR_USAGE, "%.*s", (int)(len - name_len), usage->word + name_len);
+		bytes_append(&word, usage->word, name_len);
+		redaction_append_summary(&shell->redaction, &rest, &word);
+		safe.usage.word = bytes_text(&word);
+		safe.usage.word_len = word.len;
+		safe.text = word;
+	}
+	(void)usage_print(
+	    shell->program, words, &safe, shell->context.interactive, &message, &start);
+	if (!bytes_failed(&message)) {
+		char *help = strstr((char *)message.data + start, "\n\n");
+
+		if (help)
+			*help = '\0';
+		append_sentences(out, bytes_text(&message) + start);
+	}
+	bytes_done(&word);
+	bytes_done(&message);
+}
+
+static void explain_error(const struct shell *shell, const struct words *words,
+    const struct parsed *parsed, bool hides_message, struct bytes *cause, struct bytes *fix)
 {
 	const struct diagnosis_state *state = &shell->diagnosis;
 	const struct error safe = diagnostic_redact(&shell->redaction, state->general_hint.text);
 
-	if (hides_message)
+	if (parsed->outcome == PARSE_USAGE)
+		append_usage_error(shell, words, parsed, cause);
+	else if (hides_message)
 		append_sentences(
 		    cause, REDACTED_MESSAGE ". To see it, read the command's standard error");
-	else if (quotes_only_a_name(shell, parsed))
-		append_sentences(cause, shell->redaction.refusal->text);
 	else
 		append_sentences(cause, safe.text);
 	append_sentences(fix, hides_message ? state->general_hint.text : safe.hint);
 	append_sentences(fix, bytes_text(&state->hints));
 }
 
-static void report_error(struct shell *shell, const struct parsed *parsed, bool hides_message,
-    bool is_login, struct diagnostic *diagnostic)
+static void report_error(struct shell *shell, const struct words *words,
+    const struct parsed *parsed, bool hides_message, bool is_login, struct diagnostic *diagnostic)
 {
 	struct diagnosis_state *state = &shell->diagnosis;
 	const enum error_code code = shell->redaction.refusal->code;
@@ -151,7 +190,7 @@ static void report_error(struct shell *shell, const struct parsed *parsed, bool 
 		    bytes_text(&state->login_cause));
 		bytes_append_text(&fix, bytes_text(&state->login_fix));
 	} else {
-		explain_error(shell, parsed, hides_message, &cause, &fix);
+		explain_error(shell, words, parsed, hides_message, &cause, &fix);
 	}
 	if (is_login) {
 		bytes_append_text(&state->login_cause, bytes_text(&cause));
@@ -201,7 +240,7 @@ void diagnose_command(struct shell *shell, const struct words *words, const stru
 	}
 	diagnostic.request = hash_request(words, parsed);
 	if (has_failed)
-		report_error(shell, parsed, hides_message, is_login, &diagnostic);
+		report_error(shell, words, parsed, hides_message, is_login, &diagnostic);
 	else
 		report_success(shell, parsed->path, &diagnostic);
 }

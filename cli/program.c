@@ -2,6 +2,7 @@
 #include "cli/command.h"
 
 #include "base/bytes.h"
+#include "base/redact.h"
 #include "cli/complete.h"
 #include "cli/interrupt.h"
 #include "cli/man/man.h"
@@ -108,6 +109,7 @@ int program_main(const struct program *program, void *app, int argc, char **argv
 	int status;
 
 	no_core();
+	redact_remember_credentials();
 	output_prepare();
 	use_utf8();
 	shell_init(&shell, program, app);
@@ -116,6 +118,7 @@ int program_main(const struct program *program, void *app, int argc, char **argv
 		words_skip(&words, 1);
 	status = run(&shell, &words);
 	shell_done(&shell);
+	redact_forget_credentials();
 	interrupt_pass_on(status);
 	return status;
 }

@@ -125,13 +125,24 @@ static bool may_quote_file(const struct args *args, enum error_class class)
 	return is_private(args->command) && class != CLASS_API;
 }
 
+/* Returns true if the error says only that a file from the command line couldn't be read. */
+static bool is_unreadable_file(const struct error *error)
+{
+	struct bytes path = BYTES_INIT;
+	const bool names_file = error->code == ERR_FILE_READ && error_subject(error, &path);
+
+	bytes_done(&path);
+	/* For a file:// URL, the failure is a usage error whose number is the errno value. */
+	return names_file || (error->code == ERR_USAGE && error->number != 0);
+}
+
 static void withhold_secrets(struct redaction *redaction, const struct args *args)
 {
 	const struct secret *secret;
 
 	for (unsigned i = 0; i < args->n_values; i++) {
 		for (size_t j = 0; (secret = args_secret_at(args, i, j)) != NULL; j++)
-			redaction_withhold(redaction, secret_text(secret));
+			(void)redaction_admit(redaction, VALUE_SECRET, secret_text(secret));
 	}
 }
 
@@ -150,7 +161,8 @@ static void record_run(struct shell *shell, const struct words *words, const str
 		bytes_append_text(&refusal, REDACTED_MESSAGE);
 	else if (has_failed)
 		redaction_append_refusal(&shell->redaction, &refusal);
-	diagnose_command(shell, words, parsed, has_failed, hides_message);
+	diagnose_command(
+	    shell, words, parsed, has_failed, hides_message && !is_unreadable_file(error));
 	result.refusal = bytes_text(&refusal);
 	result.answer = bytes_text(&shell->answered);
 	if (!may_keep_answer(&shell->redaction, parsed->args.command, result.answer))
@@ -172,7 +184,8 @@ void record_end(struct shell *shell, const struct words *words, const struct par
 	if (refusal.code == ERR_OK && (!is_parsed || shell->is_declined))
 		error_raise(&refusal, ERR_USAGE, bytes_text(&shell->refused));
 	redaction->refusal = refusal.code != ERR_OK ? &refusal : NULL;
-	redaction->takes_secret = is_private(command) || (command && table_takes_secret(command));
+	redaction->takes_secret = command && table_takes_secret(command);
+	redaction->is_private = is_private(command);
 	shell->was_understood = parsed->uses && append_line(redaction, words, parsed->uses, &line);
 	if (is_recorded(parsed, (int)err->code))
 		record_run(shell, words, parsed,

@@ -2,6 +2,7 @@
 #include "commands/localhsm/app.h"
 
 #include "base/error.h"
+#include "base/redact.h"
 #include "cli/args.h"
 #include "commands/common/annotate.h"
 #include "commands/common/journal-entry.h"
@@ -45,6 +46,7 @@ int app_init(struct app *app, struct error *err)
 		return 0;
 	if (secret_set_text(&app->admin_password, password) != 0)
 		rc = error_raise(err, ERR_MEMORY);
+	redact_remember_credentials();
 	secret_wipe(password, strlen(password));
 	return rc;
 }

@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/files.h"
 #include "base/guess.h"
+#include "base/redact.h"
 #include "base/text.h"
 #include "base/trial.h"
 #include "cli/args.h"
@@ -407,6 +408,7 @@ static int serve_command(struct run *run, struct error *err)
 	int rc = others && !ec2_url ? error_raise(err, ERR_MEMORY)
 				    : server_addresses_add(&addresses, "localhost", 0, err);
 
+	redact_remember_credentials();
 	if (rc == 0)
 		rc = server_start(&app->host, &addresses, &access, &server, err);
 	if (rc == 0)
@@ -608,9 +610,9 @@ const struct command command_run = {
 	"Even if the command succeeds, 'localhsm run' warns about behavior that is slow or "
 	"unreliable on a real cluster, such as searching for a key before every signature. For "
 	"the exact rules, see PRODUCTION WARNINGS in localhsm-pkcs11(7). The warning "
-	"change-during-join applies to scripts that run with lag. It reports a change to a user, a "
-	"quorum value, or a mutual TLS setting that a joining HSM missed, unless the script "
-	"repeats the change after the HSM has joined.\n\n"
+	"change-during-join reports a change to a user, a quorum value, or a mutual TLS setting "
+	"that a joining HSM missed, unless the script repeats the change after the HSM has "
+	"joined.\n\n"
 	"Unless you specify --network, the command runs in a network namespace that has only a "
 	"loopback interface. In that namespace, non-root users can't use sudo. If your estate is "
 	"stored in PostgreSQL, the command can connect to the database only through a Unix "

@@ -17,7 +17,7 @@ static int read_user(const struct secret *value, struct lab_user *user, struct e
 	int rc = user_pin_split(secret_text(value), &name, &user->password, err);
 
 	if (rc == ERR_CREDENTIALS)
-		return error_raise(
+		return error_raisef(
 		    err, ERR_LAB, "Specify the username and password in the form NAME:PASSWORD");
 	if (rc == 0)
 		rc = user_name_normalise(name, user->name, err);

@@ -71,8 +71,10 @@ enum diagnostic_kind {
 	X(RISK_SESSION_LEAK, "session-leak", "Open sessions accumulate")                           \
 	X(RISK_USE_AFTER_FORK, "use-after-fork", "A child process uses its parent's sessions")     \
 	X(RISK_SHARED_LOGIN, "shared-login", "A logout ends a login that other code still needs")  \
-	X(RISK_SHARED_SESSION, "shared-session", "Several threads use one session at the same time") \
-	X(RISK_CHANGE_DURING_JOIN, "change-during-join", "A joining HSM misses a change to a user or a policy")
+	X(RISK_SHARED_SESSION, "shared-session",                                                   \
+	    "Several threads use one session at the same time")                                    \
+	X(RISK_CHANGE_DURING_JOIN, "change-during-join",                                           \
+	    "A joining HSM misses a change to a user or a policy")
 
 enum risk {
 #define RISK_CONSTANT(constant, name, description) constant,

@@ -6,6 +6,9 @@
  * Pass each argument of a command to redaction_admit(), which decides whether it is safe to store.
  * Then call redaction_append_refusal() or redaction_apply() to remove the unsafe arguments from the
  * command's error message.
+ *
+ * The summary of 'localhsm run' hides less, because it must show the user's mistake. If a command
+ * takes no secret, redaction_append_summary() keeps the values of its options.
  */
 #ifndef LOCALHSM_BASE_REDACT_H
 #define LOCALHSM_BASE_REDACT_H
@@ -28,6 +31,7 @@ struct bytes;
 /* How the parser classified a command-line argument or a request field. */
 enum value_kind {
 	VALUE_UNKNOWN,
+	VALUE_MISTYPED, /* an invalid choice in a request field, which is never stored */
 	VALUE_SECRET,
 	VALUE_CHECKED, /* a known keyword or a valid number */
 	VALUE_NAMED,   /* an arbitrary string that is the value of a named option or field */
@@ -42,8 +46,12 @@ struct redaction {
 	 * the secret in place of another argument by mistake.
 	 */
 	bool takes_secret;
-	/* The values that must not be stored, as consecutive NUL-terminated strings. */
-	struct secret withheld;
+	bool is_private; /* True if the command's input file or output can contain a secret. */
+	/*
+	 * The values that must not be stored, as consecutive NUL-terminated strings. The summary
+	 * of 'localhsm run' hides those in 'withheld', but may show those in 'summary_only'.
+	 */
+	struct secret withheld, summary_only;
 	size_t n_examined;
 	/*
 	 * True if a possible secret couldn't be stored in 'withheld', the list of values to redact.
@@ -75,6 +83,20 @@ void redaction_apply(const struct redaction *redaction, struct error *err);
  * this function to check output other than the command's error message.
  */
 bool redaction_affects(const struct redaction *redaction, const char *text);
+
+/* Appends the message of 'err' in a form that is safe to show in the summary of 'localhsm run'. */
+void redaction_append_summary(
+    const struct redaction *redaction, const struct error *err, struct bytes *out);
+/* Does the same for the hint of the command's error. Returns false if it had to hide anything. */
+bool redaction_append_hint(const struct redaction *redaction, struct bytes *out);
+/*
+ * Saves the passwords from the credential variables, such as CLOUDHSM_PIN, so that the summary can
+ * hide them. Does nothing outside 'localhsm run'. Call this function before the variables are
+ * wiped and before any thread starts, and call redact_forget_credentials() at exit.
+ */
+void redact_remember_credentials(void);
+void redact_forget_credentials(void);
+bool redact_has_credential(const char *value);
 
 /*
  * Returns the position at which a password might start in a URL or connection string, or NULL if

@@ -8,8 +8,8 @@
  *   are never treated as a placeholder.
  *
  * The module records the positions of the placeholders and of the first few values, so that callers
- * never have to search the message. To save time, short printf-style output without placeholders is
- * recorded as a single value.
+ * never have to search the message. In printf-style text, only the arguments for "%s" count as
+ * values.
  */
 #ifndef LOCALHSM_BASE_SENTENCE_H
 #define LOCALHSM_BASE_SENTENCE_H

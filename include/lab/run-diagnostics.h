@@ -35,7 +35,7 @@ struct run_summary {
 	bool fails_on_warning; /* If true, suppressed warnings are mentioned. */
 	bool is_turned_off[RISK_COUNT];
 	struct bytes pending; /* One line for each operation that is still in progress. */
-	const char *expired; /* One line for each expired item of the snapshot, or NULL. */
+	const char *expired;  /* One line for each expired item of the snapshot, or NULL. */
 	/* An operation that finished at once although it is asynchronous on AWS, or NULL. */
 	const char *untested_operation;
 	run_print_fn *print;

@@ -11,7 +11,7 @@
 static enum value_kind kind_of(const struct api_shape *shape, const char *text, bool is_named)
 {
 	if (shape->words)
-		return text_is_among(text, shape->words, SIZE_MAX) ? VALUE_CHECKED : VALUE_UNKNOWN;
+		return text_is_among(text, shape->words, SIZE_MAX) ? VALUE_CHECKED : VALUE_MISTYPED;
 	return is_named ? VALUE_NAMED : VALUE_UNNAMED;
 }
 

@@ -101,24 +101,23 @@ void diagnostic_report_success(uint32_t request)
 struct error diagnostic_redact(const struct redaction *redaction, const char *general_hint)
 {
 	struct error err = *redaction->refusal;
-	struct redaction copy = *redaction;
 	struct bytes text = BYTES_INIT;
+	const bool is_hint_safe = redaction_append_hint(redaction, &text);
 
 	/* If an exception has no message on AWS, its hint usually has the cause. */
 	if (err.text[0] == '\0') {
-		error_replace_text(
-		    &err, err.hint[0] != '\0' ? redaction->refusal->hint : NO_MESSAGE);
 		error_set_hint(&err, "");
+	} else {
+		bytes_clear(&text);
+		redaction_append_summary(redaction, &err, &text);
 	}
-	copy.refusal = &err;
-	redaction_append_refusal(&copy, &text);
 	if (err.code == ERR_STRICT)
 		error_set_hint(&err, STRICT_FIX);
-	else if (redaction_affects(redaction, err.hint))
+	else if (!is_hint_safe)
 		error_advise(&err, "%s", general_hint);
 	if (err.hint[0] == '\0')
 		error_set_hint(&err, error_hint(err.code));
-	error_replace_text(&err, bytes_text(&text));
+	error_replace_text(&err, text.len > 0 ? bytes_text(&text) : NO_MESSAGE);
 	bytes_done(&text);
 	return err;
 }

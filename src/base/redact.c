@@ -5,10 +5,12 @@
 #include "base/redact.h"
 
 #include "base/bytes.h"
+#include "base/diagnostic.h"
 #include "base/utf8.h"
 
 #include <ctype.h>
 #include <regex.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define WITHHELD_MAX 16384
@@ -45,6 +47,9 @@ static const char *const identifiers[] = {
     "^(hsm[0-9]m?\\.[a-z]+|(NON_)?FIPS|CO|CU)$",
     "^[^ ]+\\.(bin|cfg|crt|csr|der|json|pem|snapshot|token|txt)$",
 };
+
+/* The 'withheld' field lists the passwords from the credential variables. */
+static struct redaction credentials;
 
 /*
  * Classifies an error by what it reveals about the command's arguments, such as whether a username
@@ -199,14 +204,21 @@ static bool find_value(const char *text, const char *value, bool *marks)
 	return found;
 }
 
-static bool find_withheld(const struct redaction *redaction, const char *text, bool *marks)
+static bool find_values(const char *text, const struct secret *list, bool *marks)
 {
-	const char *values = secret_text(&redaction->withheld);
+	const char *values = secret_text(list);
 	bool found = false;
 
-	for (size_t at = 0; at < redaction->withheld.len; at += strlen(values + at) + 1)
+	for (size_t at = 0; at < list->len; at += strlen(values + at) + 1)
 		found = find_value(text, values + at, marks) || found;
 	return found;
+}
+
+static bool find_withheld(const struct redaction *redaction, const char *text, bool *marks)
+{
+	const bool found = find_values(text, &redaction->withheld, marks);
+
+	return find_values(text, &redaction->summary_only, marks) || found;
 }
 
 static bool has_fixed_text(const struct error *refusal)
@@ -243,30 +255,106 @@ static bool is_safe_to_store(struct redaction *redaction, bool is_named, const c
 		return false;
 	if (evidence == NAME_EXISTS || (is_named && is_short_word(value)) || is_identifier(value))
 		return true;
-	if (evidence != NO_EVIDENCE || !is_named || redaction->takes_secret)
+	if (evidence != NO_EVIDENCE || !is_named || redaction->takes_secret ||
+	    redaction->is_private)
 		return false;
 	return has_fixed_text(refusal) || !find_value(refusal->text, value, NULL);
 }
 
-bool redaction_admit(struct redaction *redaction, enum value_kind kind, const char *value)
+static void add_value(struct redaction *redaction, struct secret *list, const char *value)
 {
-	bool admits = kind == VALUE_CHECKED;
+	size_t size = strlen(value) + 1;
 
-	if (kind == VALUE_NAMED || kind == VALUE_UNNAMED)
-		admits =
-		    !redaction->refusal || is_safe_to_store(redaction, kind == VALUE_NAMED, value);
-	if (!admits)
-		redaction_withhold(redaction, value);
-	return admits;
+	if (size > WITHHELD_MAX - list->len || secret_append(list, value, size) != 0)
+		redaction->is_incomplete = true;
 }
 
 void redaction_withhold(struct redaction *redaction, const char *value)
 {
-	size_t size = strlen(value) + 1;
+	add_value(redaction, &redaction->withheld, value);
+}
 
-	if (size > WITHHELD_MAX - redaction->withheld.len ||
-	    secret_append(&redaction->withheld, value, size) != 0)
-		redaction->is_incomplete = true;
+void redact_remember_credentials(void)
+{
+	static const char *const variables[] = {"CLOUDHSM_PIN", "DESTINATION_CLOUDHSM_PIN",
+	    "LOCALHSM_ADMIN_PASSWORD", "HSM_PASSWORD", "n3fips_password"};
+
+	for (size_t i = 0; i < ARRAY_LENGTH(variables); i++) {
+		const char *password = getenv(variables[i]);
+
+		if (password && strchr(password, ':'))
+			password = strchr(password, ':') + 1;
+		if (password && strlen(password) >= SHORTEST_PASSWORD && diagnostic_path())
+			redaction_withhold(&credentials, password);
+	}
+}
+
+void redact_forget_credentials(void)
+{
+	redaction_done(&credentials);
+}
+
+bool redact_has_credential(const char *value)
+{
+	const char *passwords = secret_text(&credentials.withheld);
+
+	for (size_t at = 0; at < credentials.withheld.len; at += strlen(passwords + at) + 1) {
+		if (strstr(value, passwords + at))
+			return true;
+	}
+	return credentials.is_incomplete;
+}
+
+/*
+ * Returns true if a failed command's value must be hidden, whichever option it belongs to. A value
+ * with a line break is probably the contents of a file, such as a private key.
+ */
+static bool is_always_hidden(const struct error *refusal, const char *value)
+{
+	return redact_has_credential(value) ||
+	       (strpbrk(value, "\r\n") &&
+		   (is_identifier(value) || find_value(refusal->hint, value, NULL)));
+}
+
+static bool find_whole_value(const char *text, const char *value)
+{
+	return strcasestr(text, value) != NULL;
+}
+
+static bool is_safe_for_summary(
+    const struct redaction *redaction, enum value_kind kind, const char *value)
+{
+	const struct error *refusal = redaction->refusal;
+
+	/*
+	 * No message quotes part of a secret option's value. A partial match is a fixed word, such
+	 * as "password" for the value "Password1".
+	 */
+	if (kind == VALUE_SECRET)
+		return !find_whole_value(refusal->text, value) &&
+		       !find_whole_value(refusal->hint, value);
+	return kind != VALUE_UNKNOWN && !redaction->takes_secret && !strpbrk(value, "\r\n") &&
+	       !redact_password_at(value);
+}
+
+bool redaction_admit(struct redaction *redaction, enum value_kind kind, const char *value)
+{
+	const bool is_text = kind == VALUE_NAMED || kind == VALUE_UNNAMED;
+
+	if (kind == VALUE_CHECKED || (is_text && !redaction->refusal))
+		return true;
+	if (!redaction->refusal ||
+	    (kind != VALUE_SECRET && is_always_hidden(redaction->refusal, value))) {
+		redaction_withhold(redaction, value);
+		return false;
+	}
+	if (is_text && is_safe_to_store(redaction, kind == VALUE_NAMED, value))
+		return true;
+	add_value(redaction,
+	    is_safe_for_summary(redaction, kind, value) ? &redaction->summary_only
+							: &redaction->withheld,
+	    value);
+	return false;
 }
 
 static void append_unmarked(const char *text, const bool *marks, struct bytes *out)
@@ -314,11 +402,39 @@ void redaction_append_refusal(const struct redaction *redaction, struct bytes *o
 	}
 }
 
+void redaction_append_summary(
+    const struct redaction *redaction, const struct error *err, struct bytes *out)
+{
+	const struct redaction summary = {.refusal = err,
+	    .withheld = redaction->withheld,
+	    .is_incomplete = redaction->is_incomplete};
+
+	if (err->code == ERR_USERNAME_CHARACTER && summary.withheld.len == 0 &&
+	    !redaction->takes_secret)
+		bytes_append_text(out, err->text);
+	else
+		redaction_append_refusal(&summary, out);
+}
+
+bool redaction_append_hint(const struct redaction *redaction, struct bytes *out)
+{
+	const struct error *refusal = redaction->refusal;
+	const struct error hint = {.text_places = refusal->hint_places};
+	const bool hides_all = redaction->is_incomplete || evidence_of(refusal) == QUOTES_INPUT;
+	bool marks[ERROR_HINT_MAX] = {false};
+
+	find_values(refusal->hint, &redaction->withheld, marks);
+	for (size_t i = 0; i < sizeof(marks); i++)
+		marks[i] = (marks[i] || hides_all) && error_may_quote(&hint, i);
+	append_unmarked(refusal->hint, marks, out);
+	return !memchr(marks, true, sizeof(marks));
+}
+
 void redaction_apply(const struct redaction *redaction, struct error *err)
 {
 	struct bytes text = BYTES_INIT;
 
-	if (redaction->withheld.len == 0 && !redaction->is_incomplete)
+	if (redaction->withheld.len + redaction->summary_only.len == 0 && !redaction->is_incomplete)
 		return;
 	redaction_append_refusal(redaction, &text);
 	error_replace_text(err, bytes_text(&text));
@@ -336,5 +452,6 @@ bool redaction_affects(const struct redaction *redaction, const char *text)
 void redaction_done(struct redaction *redaction)
 {
 	secret_done(&redaction->withheld);
+	secret_done(&redaction->summary_only);
 	*redaction = (struct redaction){.refusal = NULL};
 }

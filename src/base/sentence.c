@@ -89,7 +89,9 @@ static size_t printed_length(const char *format, size_t len, va_list args)
 	return printed > 0 ? (size_t)printed : 0;
 }
 
-void sentence_add_format(struct sentence *sentence, const char *format, va_list args)
+PRINTF_LIKE(3, 0)
+static void add_format(
+    struct sentence *sentence, bool needs_places, const char *format, va_list args)
 {
 	size_t done = 0;
 	va_list copy;
@@ -110,7 +112,7 @@ void sentence_add_format(struct sentence *sentence, const char *format, va_list 
 	}
 	sentence->formatted = text;
 	/* Fast path: a short string without placeholders doesn't need to be split into parts. */
-	if ((size_t)len < sentence->size / 4 && !strchr(format, '{')) {
+	if (!needs_places && (size_t)len < sentence->size / 4 && !strchr(format, '{')) {
 		add(sentence, PLACEHOLDER_VALUE, text, (size_t)len);
 		return;
 	}
@@ -128,6 +130,11 @@ void sentence_add_format(struct sentence *sentence, const char *format, va_list 
 		done = end;
 	}
 	add_literal_text(sentence, text + done, text + len);
+}
+
+void sentence_add_format(struct sentence *sentence, const char *format, va_list args)
+{
+	add_format(sentence, true, format, args);
 }
 
 void sentence_add_message(struct sentence *sentence, const char *text, const struct places *places)
@@ -247,7 +254,7 @@ void sentence_vprint(char *out, size_t size, const char *format, va_list args)
 	struct sentence sentence;
 
 	sentence_begin(&sentence, size);
-	sentence_add_format(&sentence, format, args);
+	add_format(&sentence, false, format, args);
 	sentence_end(&sentence, out, NULL);
 }
 

@@ -51,7 +51,8 @@ static void report(
 static void withdraw(const char *hsm_id, const struct change_type *type, const char *item)
 {
 	for (size_t i = 0; i < ARRAY_LENGTH(types); i++) {
-		if (type == &types[i] || (type->replaces_user && starts_with(types[i].kind, "user-")))
+		if (type == &types[i] ||
+		    (type->replaces_user && starts_with(types[i].kind, "user-")))
 			report(DIAGNOSTIC_WITHDRAWAL, hsm_id, &types[i], item);
 	}
 }

@@ -15,7 +15,7 @@ import tree
 OWNERS = {"src/base/error.c", "src/base/sentence.c"}
 # These functions search a message only for user-supplied values, unsafe bytes, or layout. They are exempt because they
 # don't depend on the wording.
-BLIND = re.compile(r"redact\w*|find_value|find_withheld|append_unmarked|visible_\w+|utf8_\w+|json_write_\w+|"
+BLIND = re.compile(r"redact\w*|find_(?:whole_)?value|find_withheld|append_unmarked|visible_\w+|utf8_\w+|json_write_\w+|"
                    r"man_terms|append_escaped|append_sentences|replace_arguments|cluster_names_(?:annotate|split)")
 
 # Maps each C library function that searches or compares strings to the indexes of the arguments that it examines.

@@ -34,11 +34,13 @@ static int read_file(
 {
 	int number = trouble_with(path);
 
-	if (number != 0)
-		return error_raisef(err, ERR_USAGE,
+	if (number != 0) {
+		error_raisef(err, ERR_USAGE,
 		    "Error parsing parameter '%s': Unable to load paramfile %s: [Errno %d] %s: "
 		    "'%s'",
 		    flag, url, number, strerror(number), path);
+		return error_classify(err, ERR_USAGE, CAUSE_NONE, number);
+	}
 	return file_read(path, FILE_MAX, contents, err);
 }
 

@@ -15,6 +15,8 @@ CREATE_HSM = """
 cluster=$(localhsm cloudhsmv2 describe-clusters --query 'Clusters[0].ClusterId' --output text)
 localhsm cloudhsmv2 create-hsm --cluster-id "$cluster" --availability-zone us-east-1c
 """
+WAIT = "localhsm clock advance --by 1h\n"
+IMPORT = "cloudhsm-cli key import pem --label a --key-type-class rsa-public --path"
 TEMPORARY = ("--strict", "--crypto-user", f"alice:{PASSWORD}")
 # This program sends its arguments, an operation and a JSON request, to the KMS endpoint.
 KMS_CLIENT = """import http.client, os, sys
@@ -27,6 +29,11 @@ sys.exit(client.getresponse().status != 200)
 
 def session(*lines):
     return "cloudhsm-cli interactive <<'END'\n" + "\n".join(lines) + "\nEND\n"
+
+
+def change_user(verb, name):
+    password = "" if verb == "delete" else f"--password {PASSWORD}"
+    return f"{AS_ADMIN} cloudhsm-cli user {verb} --username {name} --role crypto-user {password}\n"
 
 
 class ScriptsTest(LabTest):
@@ -87,12 +94,13 @@ class ScriptsTest(LabTest):
             cloudhsm-cli key list --label topsecret
             cloudhsm-cli key list --user=topsecret
             cloudhsm-cli key export topsecret
+            localhsm kms list-keys --key topsecret
             cloudhsm-cli topsecret
             cloudhsm-cli login topsecret
             cloudhsm-cli user change-password topsecret
             cloudhsm-cli login --username alice --role admin --password my --topsecret
             """)
-        for name in ("'--label'", "'--user'", "'export'"):
+        for name in ("'--label'", "'--user'", "'export'", "--key"):
             self.assertRegex(said, f"Cause: .*{name}")
         self.assertNotIn("topsecret", said)
 
@@ -108,15 +116,48 @@ class ScriptsTest(LabTest):
         self.assertRegex(said, r"(?s)Error 1 of 2: 'key' failed.*successful call.*Error 2 of 2: 'key delete'")
         self.assertNotIn("Note", said)
 
-    def test_no_secret_is_shown(self):
+    def test_the_values_of_a_command_without_secrets_are_shown_but_not_stored(self):
+        client = f"{os.path.realpath(sys.executable)} {self.estate.write('kms.py', KMS_CLIENT)}"
+        mistakes = {
+            f"{IMPORT} keys/mistake": "keys/mistake: No such file",
+            f"{NEW_KEY} a --attributes extractable=mistake": "extractable must be true or false, not 'mistake'",
+            "configure-cli --log-level mistake": "invalid value 'mistake'",
+            "localhsm kms generate-data-key --key-id mistake --key-spec AES_256": "Invalid keyId 'mistake'",
+            "localhsm kms create-key --policy file://missing.json": "paramfile file://missing.json",
+            "localhsm apply missing.json": "missing.json: No such file",
+            f"""{client} CreateKey '{{"KeySpec": "mistake"}}'""": "Value 'mistake' at 'keySpec'",
+        }
+        said = self.summary("\n".join(mistakes))
+        for cause in mistakes.values():
+            self.assertIn(cause, said)
+        for command in ("report", "api-log"):
+            self.assertNotIn("mistake", self.estate.run("localhsm", command).stdout)
+
+    def test_the_fixed_words_of_a_message_are_kept(self):
         said = self.summary("""
+            cloudhsm-cli key list found
+            cloudhsm-cli user create --username carol --password required
+            cloudhsm-cli login --username alice --role crypto-user --password Password1
+            localhsm up --crypto-user password
+            """)
+        for text in ("unexpected argument '...' found", "the following required arguments", "role are correct",
+                     "username and password in the form NAME:PASSWORD"):
+            self.assertIn(text, said)
+
+    def test_no_secret_is_shown(self):
+        said = self.summary(f"""
             CLOUDHSM_ROLE=alice:Top-secret cloudhsm-cli key list
             CLOUDHSM_PIN=Top-secret:alice cloudhsm-cli key list
             cloudhsm-cli login --username Top-secret --role admin --password alice
             cloudhsm-cli login --username alice --role admin Top-secret
-            cloudhsm-cli key import pem --path Top-secret --label a --key-type-class rsa-public
-            cloudhsm_mgmt_util Top-secret
-            localhsm kms describe-key --key-id Top-secret\n""" + session("Top-secret"))
+            cloudhsm-cli key list Top-secret
+            {IMPORT} 'first line\nTop-secret'
+            cloudhsm-cli key delete --filter 'attr.label=a\nTop-secret'
+            CLOUDHSM_PIN=alice:Top-secret cloudhsm-cli key list --filter Top-secret
+            CLOUDHSM_PIN=alice:Top-secret cloudhsm_mgmt_util Top-secret
+            LOCALHSM_ADMIN_PASSWORD=Top-secret localhsm kms describe-key --key-id alias/Top-secret
+            echo Top-secret >input.json; localhsm kms create-key --cli-input-json file://input.json
+            """ + session("Top-secret"))
         self.assertIn("CLOUDHSM_ROLE has invalid value '...'", said)
         self.assertIn("Fix: Check that the file exists", said)
         self.assertNotRegex(said, "(?i)top-secret")
@@ -157,7 +198,23 @@ class ScriptsTest(LabTest):
 
     def test_a_failure_lists_the_operations_in_progress(self):
         self.assertRegex(self.summary(CREATE_HSM, "--lag", "short", *TEMPORARY),
-                         r"before these operations finished.\n  In progress: CreateHsm: .*\n  Likely cause: .*\n  Fix:")
+                         r"before these operations finished.\n  In progress: CreateHsm: .*\n  Hint: If the step")
+
+    def test_a_change_that_a_joining_hsm_missed_fails_the_run(self):
+        script = (CREATE_HSM + change_user("create", "carol") + change_user("create", "dave") +
+                  change_user("change-password", "alice") + WAIT + change_user("create", "dave"))
+        done = self.estate.run("localhsm", "run", "--network", "--fail-on", "warning", "--lag", "short", *TEMPORARY,
+                               "--", "sh", "-ec", script, env={"LOCALHSM_ADMIN_PASSWORD": PASSWORD})
+        self.assertEqual(1, done.status)
+        self.assertRegex(done.stderr, r"(?s)The command succeeded.*"
+                                      r"1 of 2 \[change-during-join\]: HSM \S+ missed the creation of user carol.*"
+                                      r"2 of 2 .* missed the password change for user alice")
+
+    def test_a_change_that_is_repeated_undone_or_synchronized_is_quiet(self):
+        create = change_user("create", "carol")
+        script = (f"set -e{CREATE_HSM}{NEW_KEY} a\n" + create + change_user("change-password", "carol") +
+                  change_user("create", "dave") + WAIT + create + change_user("delete", "dave"))
+        self.assertEqual("", self.summary(script, "--lag", "short", *TEMPORARY, status=0))
 
     def test_an_interruption_is_not_blamed_on_a_missing_wait(self):
         self.assertEqual("", self.summary(CREATE_HSM + "kill $PPID; sleep 0.2", "--lag", "short", *TEMPORARY))
