@@ -41,6 +41,8 @@ LIBRARY_VARIABLES = ("LOCALHSM_TEST_PKCS11", "LOCALHSM_TEST_ENGINE", "LOCALHSM_T
 SHARE_OF_THE_PAGE = "/usr/share/localhsm"
 # An interactive bash reports some errors, such as a failed history expansion, without a nonzero exit status.
 SHELL_ERROR = re.compile(r"(?m)^bash: .*")
+# 'localhsm run' prints this warning where an ordinary user can't create namespaces, such as in a chroot.
+NETWORK_WARNING = re.compile(r"(?m)^Warning: The command can reach the network, because this system .*\n")
 # Each call of the AWS CLI takes most of a second, so only sessions that include one of these pages use it. The others
 # use the substitute that 'localhsm run' supplies on a host without the AWS CLI, unless LOCALHSM_TEST_FULL_SIZE is 1.
 WITH_AWS_CLI = {"docs/aws.md", "docs/scripts.md"}
@@ -154,7 +156,7 @@ def run(shell, text, substitutes_aws=False):
             output.seek(0)
             printed = output.read().decode().replace(f"{top}/home", HOME_OF_THE_PAGE)
     unavailable.skip_if_endpoint_was_needed(printed)
-    return split_output(printed)
+    return split_output(NETWORK_WARNING.sub("", printed))
 
 
 def split_output(printed):
