@@ -151,7 +151,7 @@ bool plan_is_unedited_script(const struct bytes *script)
 	    "91d9b69e93315ece201e1760db144562e8264fad41ff59095e3ccad0af43a0d6",
 	    /* Digest of scripts/collect in version 0.5.0. */
 	    "350ec73e6f0a8ceb6032c52e56bbfec849be23db062c3088654df527d9178469",
-	    /* Digest of scripts/collect in version 0.8.0. */
+	    /* Digest of scripts/collect in versions 0.6.0 to 0.8.0. */
 	    "868dda84cb555cf9bfae95dcd2143a6996cba54ee72b252e0d66c27eb0496030",
 	};
 	bool found = has_valid_checksum_line(script);
