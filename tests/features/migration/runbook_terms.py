@@ -316,6 +316,7 @@ class ResumedRunTest(Case):
         yield
         (self.book / name).write_text(original)
 
+    @lab.exhaustive
     def test_each_kind_of_line_stops_the_run_or_is_kept(self):
         self.headings, self.marked = set(), set()
         for change_inputs in self.of_a_new_cluster, self.of_a_clone, self.of_an_existing_cluster, self.of_kms:
