@@ -23,8 +23,8 @@
 #include "lab/workspace.h"
 #include "localhsm/config.h"
 #include "localhsm/host-places.h"
-#include "localhsm/server.h"
 #include "localhsm/journal.h"
+#include "localhsm/server.h"
 #include "localhsm/snapshot.h"
 
 #include <assert.h>

@@ -63,8 +63,7 @@ static int set_owner(int fd, const struct file_owner *owner)
 	return owner && owner->for_all ? fchmod(fd, FILE_MODE_FOR_ALL) : 0;
 }
 
-/* Lets the users of the file 'old' use its replacement. Only root can keep another user as owner.
- */
+/* Lets the users of the file 'old' use its replacement. Only root can keep another owner. */
 static void keep_access(int fd, const struct stat *old, mode_t mode, const struct file_owner *owner)
 {
 	if (mode & (FILE_KEEP_ACCESS | S_IRWXG))

@@ -53,8 +53,7 @@ static bool is_for(
 	return token->service == service && token->handle == (key ? key->view.reference : 0);
 }
 
-/* Appends the default hint of the error 'rc', which explains how to get an approval for 'service'.
- */
+/* Appends the default hint of the error 'rc', which says how to get an approval for 'service'. */
 static void advise_token(enum quorum_service service, int rc, struct error *err)
 {
 	error_add_hint(err, error_hint((enum error_code)rc));
