@@ -147,8 +147,7 @@ class DestinationCheck:
         """Yields the destination's admins who have only their names in common with the source's admins."""
         for name, planned in self.plan.users.items():
             account = self.destination.account(name)
-            if planned.method != "exists" and (is_new_cluster or self.users.was_started_earlier(name)
-                                               or self.users.ledger.was_finished(f"{CREATE}:{name}")):
+            if planned.method != "exists" and (is_new_cluster or self.users.was_created(name)):
                 continue  # The migration has put this user there.
             # Until the run can reach the destination, the plan says who exists, and a password is presumed to work.
             exists = account.user.role == ADMIN if self.destination.users else planned.method in ("exists", "restore")

@@ -1,7 +1,7 @@
 """The options that later runs inherit, so that a shorter command line can't change who controls the keys.
 
-A run saves these options with its terms (terms.py). A first run can stop before it has any terms, so this module also
-saves them before the preflight. That record applies until the terms of a run are accepted.
+A run saves these options with its terms (terms.py). A run can stop before it has any terms, so this module also saves
+them before the preflight. That record has one line for each stopped run, and applies until a run's terms are accepted.
 """
 
 from __future__ import annotations
@@ -44,27 +44,37 @@ class KeptOptions:
     def __init__(self, plan: Plan, options: Options, source: Passwords, destination: Passwords) -> None:
         self.given: dict[str, Any] = {name: getattr(options, name) for name in VALUES + FILES}
         self.given.update({name: read_contents(name, self.given[name]) for name in FILES if self.given[name]})
+        self.given["subnet_ids"] = list(options.subnet_ids)  # A tuple wouldn't equal the list that JSON returns.
         if not plan.kind.startswith("new-"):  # These options are then usage errors, which later runs must not inherit.
-            self.given.update(destination_cluster_id="", subnet_ids=())
+            self.given.update(destination_cluster_id="", subnet_ids=[])
         # The users whose passwords on the destination differ from those on the source.
         self.given["new_passwords"] = sorted(user[0] for user, password in destination.items()
                                              if password != source.get(user) and plan.kind not in ("in-place", "kms"))
         # Unlike the marker of the saved progress, these names don't depend on a response from AWS.
         self._records = Records(plan.path.parent / "state", options.is_read_only)
         self._record = f"options-{options.mode}-{plan.source.cluster_id}"
-        self._destination = f"{plan.kind} {plan.destination.cluster_id} {plan.destination}"
-        saved = json.loads(self._records.read(self._record) or "{}")
-        self._has_same_destination = saved.get("destination") == self._destination
-        # The options of earlier runs that stopped before their terms were accepted.
-        self.earlier: dict[str, Any] = {name: value for name, value in saved.get("options", {}).items()
-                                        if self._has_same_destination or name == "approve"}
+        target = f"{plan.kind} {plan.destination.cluster_id} {plan.destination}"
+        self._own_line = json.dumps({"destination": target, "options": self.given})
+        self._earlier_lines = [] if options.new_terms else self._records.lines(self._record)
+        runs = [json.loads(line) for line in self._earlier_lines]
+        # The options of each run that stopped before its terms were accepted, oldest first.
+        self.stopped: list[dict[str, Any]] = [run["options"] for run in runs if run["destination"] == target]
+        # The approvals of the stopped runs, including those whose plan had another destination.
+        self.approvals: list[str] = [run["options"]["approve"] for run in runs if run["options"]["approve"]]
+
+    def _write(self, lines: list[str]) -> None:
+        if lines:
+            self._records.save(self._record, "\n".join(lines))
+        else:
+            self._records.forget(self._record)
 
     def save(self) -> None:
-        """Adds this run's options to the record. They don't replace an earlier run's for the same destination."""
-        first, second = (self.earlier, self.given) if self._has_same_destination else (self.given, self.earlier)
-        merged = {name: first.get(name) or second.get(name) for name in self.given}
-        if any(merged.values()):
-            self._records.save(self._record, json.dumps({"destination": self._destination, "options": merged}))
+        self._write([*self._earlier_lines, self._own_line] if any(self.given.values()) else self._earlier_lines)
+
+    def withdraw(self) -> None:
+        """Removes only this run's options from the record."""
+        self._write(self._earlier_lines)
 
     def forget(self) -> None:
+        self._earlier_lines = []
         self._records.forget(self._record)

@@ -31,7 +31,7 @@ which must be in the same directory as migrate.sh.
                                   running them.
   --approve DIGEST                Stop unless the terms of the migration have this digest. --preflight prints the terms
                                   and their digest.
-  --new-terms                     Don't inherit the options that an earlier run saved with its terms.
+  --new-terms                     Don't inherit the options of earlier runs.
   --allow-new-keys                Continue even if the source has keys or users that aren't in the plan.
   --skip-iam-check                Don't check the required permissions with the IAM policy simulator.
   --single-commands               Run each cloudhsm-cli command in a separate process instead of an interactive

@@ -86,12 +86,7 @@ class Terms:
         own = [entry["options"] for entry in self._saved if entry["marker"] == progress.marker]
         inherits = not given.new_terms and not progress.is_rewound
         self.are_unknown = inherits and progress.directory.is_dir() and not own  # Releases before 0.7.0 saved none.
-        earlier = {} if not inherits or self.are_unknown else dict(own[-1] if own else kept.earlier)
-        if inherits:  # Replacing the plan with one for another destination doesn't lift an approval.
-            accepted = self._saved[-1]["options"]["approve"] if self._saved else None
-            earlier["approve"] = accepted if own else kept.earlier.get("approve") or accepted
-        if given.destination_cluster_id or given.subnet_ids or given.backup_id or given.ca_key:
-            earlier.pop("subnet_ids" if given.destination_cluster_id else "destination_cluster_id", None)
+        self._earlier = earlier = self._inherit(given, own[-1] if own else None) if inherits else {}
         self._require_unsaved_options(plan.path.parent, given, bool(earlier.get("new_passwords")))
         for name in VALUES + FILES:
             self.kept[name] = kept.given[name] or earlier.get(name)
@@ -105,6 +100,27 @@ class Terms:
             self.options = dataclasses.replace(self.options, ca_cert=copy)
         elif given.ca_key:
             raise UsageError("--ca-key requires --ca-cert.")
+
+    def _inherit(self, given: Options, accepted: dict[str, Any] | None) -> dict[str, Any]:
+        """Combines the accepted options with those of the runs that have stopped since. Never chooses between them."""
+        kept = self._kept_options
+        # Replacing the plan with one for another destination doesn't lift an approval.
+        approval = self._saved[-1]["options"]["approve"] if self._saved else None
+        runs = [{**accepted, "approve": approval}, *kept.stopped] if accepted else kept.stopped
+        earlier = {"approve": kept.approvals[-1] if kept.approvals else approval}
+        earlier.update((name, value) for run in runs for name, value in run.items() if value)
+        if given.destination_cluster_id or given.subnet_ids or given.backup_id or given.ca_key:
+            earlier.pop("subnet_ids" if given.destination_cluster_id else "destination_cluster_id", None)
+        conflicts = [option(name) for name in VALUES + FILES if name in earlier and not kept.given[name]
+                     and any(run[name] != earlier[name] for run in runs if run.get(name))
+                     and not (name == "approve" and given.is_read_only)]
+        if "destination_cluster_id" in earlier and "subnet_ids" in earlier:
+            conflicts.append("either --destination-cluster-id or --subnet-ids")
+        if conflicts:
+            raise Fatal("A run that stopped early had different options than the run before it, so the runbook can't "
+                        f"tell which values you want. Pass these options again: {listing(conflicts)}. To continue "
+                        "without any options of earlier runs, pass --new-terms.")
+        return earlier
 
     def _require_unsaved_options(self, directory: Path, given: Options, had_new_passwords: bool) -> None:
         """Without saved terms, the first line of each log still shows the command line of an earlier run."""
@@ -144,11 +160,19 @@ class Terms:
                 "above with the signed page, line by line. If the change is a mistake, undo it, for example by passing "
                 "the same options as before. Otherwise, have the page that --preflight prints approved, and pass its "
                 "digest.")
+        given = self._kept_options.given
+        if self.options.approve == self._earlier.get("approve"):
+            # Later runs inherit that approval, so this run's options would only get them refused too.
+            self._kept_options.withdraw()
+            changed = [option(name) for name in VALUES + FILES
+                       if given[name] and given[name] != self._earlier.get(name)]
+            if changed:
+                text += f" Later runs won't inherit this run's values of these options: {listing(changed)}."
         if missing:
             text = "\n- ".join([f"{text} These lines of the {reference} are missing:", *missing])
-        if not self.options.preflight or self._kept_options.given["approve"]:
+        if not self.options.is_read_only or given["approve"]:
             raise Fatal(text)
-        self._report.warn(text)  # An inherited approval must not fail the preflight that prepares the next approval.
+        self._report.warn(text)  # An inherited approval must not fail the runs that prepare the next approval.
 
     def save(self) -> None:
         line = json.dumps({"marker": self._progress.marker, "options": self.kept, "page": self._page})

@@ -28,6 +28,7 @@ from .text import shell_command
 from .waiting import Waiter
 
 CREATE, REGISTER = "user", "signing-key"  # The two steps, named like their items in the ledger.
+CREATED = "created-user"  # The step CREATE is also finished for a user who already existed, but this item isn't.
 
 
 def user_options(user: PlannedUser) -> list[str]:
@@ -79,6 +80,10 @@ class Users:
     def was_started_earlier(self, name: str) -> bool:
         """Returns true if an earlier run tried to change the user. This run then repeats that change."""
         return self.progress.exists(f"user-{name}")
+
+    def was_created(self, name: str) -> bool:
+        """Returns true if a run found the user missing from the destination, and sent the command to add the user."""
+        return self.progress.read(f"user-{name}") == CREATE or self.ledger.was_finished(f"{CREATED}:{name}")
 
     def _lacks_registration(self, name: str) -> bool:
         user = self.destination.user(name)
@@ -231,6 +236,8 @@ class Users:
         self._run_step(CREATE, self.needs_creation, self._create)
         for name, planned in self.plan.users.items():
             if self.destination.user(name).role == planned.role and self.destination.user(name).is_on_every_hsm:
+                if self.was_created(name):
+                    self.ledger.finish(f"{CREATED}:{name}")
                 self.ledger.finish(f"{CREATE}:{name}")
         self._run_step(REGISTER, self._needs_registration, self._register)
         for name in self.plan.users:

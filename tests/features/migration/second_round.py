@@ -1,0 +1,102 @@
+#!/usr/bin/env python3
+"""The second round of a migration: one key has been migrated, and a new plan in the same directory has all keys."""
+
+import json
+import random
+import re
+
+import lab
+from lab import PASSWORD
+from runbook_case import SOURCE, Inventory, RunbookTest, login
+
+ONE_KEY = "--filter", "attr.label=trial"
+EXPIRED_AWS = """#!/bin/sh
+[ "$1" = --version ] || { echo "An error occurred (ExpiredTokenException)" >&2; exit 254; }
+PATH=${PATH#*:}
+exec aws "$@"
+"""
+
+
+class Case(RunbookTest):
+    def setUp(self):
+        inventory = Inventory(random.Random(1), 1, "hsm2m.medium")
+        inventory.users[1]["quorum"] = []
+        inventory.add("trial")
+        inventory.add("cards")
+        self.make_estate(inventory)
+
+
+class OptionsTest(Case):
+    def policy(self, name):
+        """Returns the option for a key policy whose statement has this name."""
+        return "--key-policy", self.estate.write(f"{name}.json", json.dumps({"Version": "2012-10-17", "Statement": [{
+            "Sid": name, "Effect": "Allow", "Action": "kms:*", "Resource": "*",
+            "Principal": {"AWS": "arn:aws:iam::111122223333:root"}}]}))
+
+    def approved(self, *options):
+        page = self.migrate("--preflight", *options).stdout
+        return *options, "--approve", re.search(r"pass --approve (\w+)", page)[1]
+
+    def finish_first_round(self, *options, is_approved=False):
+        self.make_plan("--to", "kms", *ONE_KEY)
+        self.migrate(*(self.approved(*options) if is_approved else options))
+        self.make_plan("--to", "kms")
+
+    def stop_in_preflight(self, *options):
+        shim = self.estate.read("shims/aws")
+        self.estate.write("shims/aws", EXPIRED_AWS)
+        self.assertIn("ExpiredTokenException", self.migrate(*options, status=1).stderr)
+        self.estate.write("shims/aws", shim)
+
+    def assertSecondKeyHasPolicy(self, name):
+        keys = self.kms_keys()
+        self.assertEqual(len(keys), 2)
+        policy = self.aws("kms", "get-key-policy", "--key-id", *keys[max(keys)], "--policy-name", "default")["Policy"]
+        self.assertEqual(json.loads(policy)["Statement"][0]["Sid"], name)
+
+    def test_the_options_of_a_stopped_run_are_inherited(self):
+        self.finish_first_round()
+        self.stop_in_preflight(*self.approved(*self.policy("Signed")))
+        self.assertIn("won't inherit this run's values of these options: --key-policy.",
+                      self.migrate(*self.policy("Refused"), status=1).stderr)
+        self.migrate()
+        self.assertSecondKeyHasPolicy("Signed")
+
+    def test_a_stopped_run_neither_replaces_an_accepted_option_nor_loses_its_own(self):
+        self.finish_first_round(*self.policy("First"))
+        self.stop_in_preflight(*self.policy("Second"))
+        self.assertIn("Pass these options again: --key-policy.", self.migrate(status=1).stderr)
+        self.migrate(*self.policy("Second"))
+        self.assertSecondKeyHasPolicy("Second")
+
+    def test_new_terms_replace_the_options_of_stopped_runs(self):
+        self.finish_first_round()
+        self.stop_in_preflight(*self.policy("Wrong"), "--approve", "0" * 32)
+        self.stop_in_preflight(*self.policy("Right"), "--new-terms")
+        self.migrate()
+        self.assertSecondKeyHasPolicy("Right")
+
+    def test_the_first_approval_stops_a_migration_but_not_a_dry_run(self):
+        self.finish_first_round(is_approved=True)
+        self.assertIn("kms create-key", self.migrate("--dry-run").stdout)
+        for options in (), ("--dry-run", "--approve", "0" * 32):
+            self.assertIn("differ from the terms", self.migrate(*options, status=1).stderr)
+        self.assertEqual(len(self.kms_keys()), 1)
+
+
+class AdminsTest(Case):
+    def test_only_an_admin_that_the_runbook_created_needs_no_login(self):
+        other = self.add_cluster()
+        for cluster, name in (SOURCE, "ours"), (SOURCE, "theirs"), (other, "theirs"):
+            self.estate.ask("user", "create", "--username", name, "--role", "admin", "--password", PASSWORD,
+                            "--cluster-id", cluster, as_user=login("admin"))
+        self.make_plan("--to", "cluster", "--unrelated", *ONE_KEY)
+        first = self.migrate("--destination-cluster-id", other,
+                             credentials=f"{self.credentials}admin ours:{PASSWORD}\n")
+        self.make_plan("--to", "cluster", "--unrelated")
+        for result in first, self.migrate("--preflight", status=None):
+            self.assertEqual(re.findall(r"(\w+) \(admin\): UNCONFIRMED", result.stdout), ["theirs"], str(result))
+
+
+if __name__ == "__main__":
+    lab.main()
