@@ -94,6 +94,8 @@ static void add_changes(struct change_log *log, const struct audit_row *rows, si
 		struct logged_change event = change_of(log, &rows[i]);
 
 		if (event.opcode == AUDIT_RESTORE_END) {
+			if (joined & event.logged_by)
+				log->joined[__builtin_ctz(event.logged_by)] = event.number;
 			joined &= ~event.logged_by;
 			continue;
 		}
@@ -217,27 +219,70 @@ size_t change_log_oldest(const struct change_log *log, uint32_t hsms)
 	return oldest;
 }
 
-size_t change_log_choose(
-    const struct change_log *log, const char *username, uint64_t handle, uint32_t holders)
+/* Returns those of 'hsms' that have the newest change. Older changes break a tie. */
+static uint32_t find_newest(const struct logged_change *changes, size_t count, uint32_t hsms)
+{
+	for (size_t i = 0; i < count; i++)
+		hsms = members_prefer(hsms, changes[i].logged_by);
+	return hsms;
+}
+
+size_t change_log_choose_user(const struct change_log *log, const char *username, uint32_t holders)
 {
 	size_t count = 0;
-	const struct logged_change *changes = find_changes(log, username, handle, &count);
-	uint32_t current =
-	    find_best_shared(log, changes, count, holders) & ~find_missed(changes, count, holders);
+	const struct logged_change *changes = find_changes(log, username, 0, &count);
+	const uint32_t current = holders & ~find_missed(changes, count, holders);
 
+	return change_log_oldest(log, current ? current : find_newest(changes, count, holders));
+}
+
+static int by_handle(const void *handle, const void *event)
+{
+	return COMPARE(*(const uint64_t *)handle, ((const struct audit_word *)event)->handle);
+}
+
+/* Returns the HSMs that had joined the cluster when a key was created, but didn't log the key. */
+static uint32_t find_missed_creation(
+    const struct change_log *log, const struct audit_words *lifecycle, uint64_t handle)
+{
+	const struct audit_word *events = lifecycle->items;
+	size_t i = array_lower_bound(&handle, events, lifecycle->count, sizeof(*events), by_handle);
+	uint32_t joined = 0, logged_by = 0;
+
+	for (; i < lifecycle->count && events[i].handle == handle; i++) {
+		for (size_t member = 0; member < log->count; member++) {
+			if (log->joined[member] < events[i].number)
+				joined |= MEMBER_BIT(member);
+			if (log->members[member].row.id == events[i].partition)
+				logged_by |= MEMBER_BIT(member);
+		}
+	}
+	return joined & ~logged_by;
+}
+
+size_t change_log_choose_key(const struct change_log *log, const struct audit_words *lifecycle,
+    uint64_t handle, uint32_t holders)
+{
+	size_t count = 0;
+	const struct logged_change *changes = find_changes(log, "", handle, &count);
+	const uint32_t newest = find_newest(changes, count, holders);
+	const uint32_t synchronized = newest & find_missed_creation(log, lifecycle, handle);
+	uint32_t current;
+
+	/*
+	 * Synchronization isn't logged. If the HSM with the newest change received the key that
+	 * way, assume that its copy included everything before the first change that it logged.
+	 */
+	while (synchronized && count > 0 && !(changes[count - 1].logged_by & synchronized))
+		count--;
+	current =
+	    find_best_shared(log, changes, count, holders) & ~find_missed(changes, count, holders);
 	/*
 	 * These HSMs can still differ. Deleting a user unshares keys without a log entry, and a
 	 * newer HSM can be a copy of an outdated one.
 	 */
-	if (handle != 0)
-		current = members_prefer(current, ~log->missed_deletion);
-	if (current)
-		return change_log_oldest(log, current);
-	for (size_t i = 0; i < count; i++) {
-		if (changes[i].logged_by & holders)
-			return change_log_oldest(log, changes[i].logged_by & holders);
-	}
-	return change_log_oldest(log, holders);
+	current = members_prefer(current, ~log->missed_deletion);
+	return change_log_oldest(log, current ? find_newest(changes, count, current) : newest);
 }
 
 bool change_log_user_was_deleted(const struct change_log *log, const char *username)
@@ -253,31 +298,29 @@ bool change_log_user_was_deleted(const struct change_log *log, const char *usern
 }
 
 /*
- * Returns the HSMs whose user differs from the user on 'hsms' only by password changes. That is
- * certain if one request created the user on both HSMs, or if only one user ever had the name.
+ * Returns the HSMs that have the same user as 'hsms'. All creations of a name between two of its
+ * deletions create the same user, because creating a user again is how a missing user is repaired.
  */
 static uint32_t find_same_user(const struct change_log *log, const char *username, uint32_t hsms)
 {
-	size_t count = 0, n_created = 0;
+	size_t count = 0;
 	const struct logged_change *changes = find_changes(log, username, 0, &count);
-	bool has_new_password = false, was_inherited = false;
-	uint32_t same = hsms, seen = 0;
+	bool was_created = false, was_reused = false;
+	uint32_t same = hsms, created_on = 0, seen = 0;
 
 	for (size_t i = 0; i < count; i++) {
-		const uint32_t created_on = changes[i].logged_by & ~seen;
-
-		has_new_password |= changes[i].opcode == AUDIT_CHANGE_PSWD;
-		was_inherited |= changes[i].opcode == AUDIT_DELETE_USER;
-		if (!is_among(changes[i].opcode, CREATIONS))
-			continue;
-		if (has_new_password && (created_on & hsms))
-			same |= created_on;
-		seen |= created_on;
-		n_created++;
-		was_inherited = false;
+		if (changes[i].opcode == AUDIT_DELETE_USER) {
+			was_reused |= was_created;
+			created_on = 0;
+		} else if (is_among(changes[i].opcode, CREATIONS)) {
+			was_created = true;
+			created_on |= changes[i].logged_by & ~seen;
+			seen |= created_on;
+			if (created_on & hsms)
+				same |= created_on;
+		}
 	}
-	/* If the oldest entry is a deletion, that user came from the cluster's source backup. */
-	return has_new_password && n_created + was_inherited <= 1 ? UINT32_MAX : same;
+	return was_reused ? same : UINT32_MAX;
 }
 
 int change_log_find_user(

@@ -13,8 +13,10 @@
 #ifndef LOCALHSM_PARTITION_GATHER_CHANGES_H
 #define LOCALHSM_PARTITION_GATHER_CHANGES_H
 
+#include "localhsm/hsm-rules.h"
 #include "partition/audit-names.h"
 #include "partition/partition.h"
+#include "store/rows/audit.h"
 
 #define MEMBER_BIT(index) (UINT32_C(1) << (index))
 #define MTLS_CHANGES                                                                               \
@@ -32,7 +34,8 @@ struct change_log {
 	size_t count;
 	struct logged_change *changes; /* Sorted by user or key, and then newest first. */
 	size_t n_changes;
-	uint32_t missed_deletion; /* The HSMs that didn't log the deletion of some user. */
+	uint32_t missed_deletion;         /* The HSMs that didn't log the deletion of some user. */
+	int64_t joined[CLUSTER_HSMS_MAX]; /* The number of the event with which each HSM joined. */
 };
 
 /* Reads the audit logs, unless they have been read already. */
@@ -40,19 +43,20 @@ MUST_CHECK int change_log_read(struct change_log *log, struct error *err);
 void change_log_done(struct change_log *log);
 
 /*
- * Returns the index of the HSM in 'holders' that has the best version of a user or key. That is an
- * HSM that missed no change to the item, or else the HSM that changed it last. Pass 0 as 'handle'
- * for a user, and "" as 'username' for a key.
+ * These functions return the index of the HSM in 'holders' that has the best version of a user or
+ * key. That is an HSM that missed no change to the item, or else the HSM that changed it last.
+ * 'lifecycle' lists the events that added or deleted keys.
  */
-size_t change_log_choose(
-    const struct change_log *log, const char *username, uint64_t handle, uint32_t holders);
+size_t change_log_choose_user(const struct change_log *log, const char *username, uint32_t holders);
+size_t change_log_choose_key(const struct change_log *log, const struct audit_words *lifecycle,
+    uint64_t handle, uint32_t holders);
 /* Returns the index of the HSM in 'hsms' that joined the cluster first. */
 size_t change_log_oldest(const struct change_log *log, uint32_t hsms);
 /* Returns true if a user with this name was deleted, and none was created afterward. */
 bool change_log_user_was_deleted(const struct change_log *log, const char *username);
 /*
- * Finds the HSMs that have this user, possibly with another password, and not just a user with the
- * same name. If the logs leave any doubt, the users are considered different.
+ * Finds the HSMs that have this user, possibly with another password, and not a namesake. Two users
+ * are namesakes if their name might have been deleted between their creations.
  */
 MUST_CHECK int change_log_find_user(
     struct change_log *log, const struct user_row *user, uint32_t *hsms, struct error *err);

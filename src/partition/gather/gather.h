@@ -61,8 +61,8 @@ bool gathering_has_anchor(const struct anchor_row *anchors, size_t count, const 
  * Sets *best to the index of the HSM in 'holders' that has the best version of a key. A version in
  * which an attribute has been changed irreversibly is always preferred.
  */
-MUST_CHECK int gathering_choose_key(
-    struct change_log *log, uint64_t handle, uint32_t holders, size_t *best, struct error *err);
+MUST_CHECK int gathering_choose_key(struct change_log *log, const struct audit_words *events,
+    uint64_t handle, uint32_t holders, size_t *best, struct error *err);
 
 /* Merges the users of all HSMs into gathering->into. */
 MUST_CHECK int gather_users(struct gathering *gathering, struct error *err);

@@ -34,8 +34,8 @@ int gather_deleted_keys(
 	return rc;
 }
 
-int gathering_choose_key(
-    struct change_log *log, uint64_t handle, uint32_t holders, size_t *best, struct error *err)
+int gathering_choose_key(struct change_log *log, const struct audit_words *events, uint64_t handle,
+    uint32_t holders, size_t *best, struct error *err)
 {
 	uint32_t unextractable = 0, trusted_only = 0, unmodifiable = 0;
 	int rc = change_log_read(log, err);
@@ -56,7 +56,8 @@ int gathering_choose_key(
 	}
 	holders = members_prefer(members_prefer(holders, unextractable), trusted_only);
 	if (rc == 0)
-		*best = change_log_choose(log, "", handle, members_prefer(holders, unmodifiable));
+		*best = change_log_choose_key(
+		    log, events, handle, members_prefer(holders, unmodifiable));
 	return rc;
 }
 
@@ -123,7 +124,8 @@ static int remove_strangers(
 	return rc;
 }
 
-static int merge_key(struct gathering *gathering, const struct merged_key *key, struct error *err)
+static int merge_key(struct gathering *gathering, const struct merged_key *key,
+    const struct audit_words *events, struct error *err)
 {
 	const struct partition *members = gathering->members, *into = gathering->into;
 	size_t best = key->first;
@@ -138,7 +140,8 @@ static int merge_key(struct gathering *gathering, const struct merged_key *key, 
 		holders |= found ? MEMBER_BIT(i) : 0;
 	}
 	if (rc == 0 && key->differs)
-		rc = gathering_choose_key(&gathering->log, key->handle, holders, &best, err);
+		rc =
+		    gathering_choose_key(&gathering->log, events, key->handle, holders, &best, err);
 	if (rc == 0)
 		rc = store_key_remove(into->store, into->row.id, key->handle, err);
 	if (rc == 0)
@@ -158,7 +161,7 @@ int gather_keys(struct gathering *gathering, const struct audit_words *events, s
 
 		if (is_everywhere ? key->differs
 				  : !gathering_was_deleted(events, NULL, key->handle))
-			rc = merge_key(gathering, key, err);
+			rc = merge_key(gathering, key, events, err);
 	}
 	free(keys.keys);
 	return rc;

@@ -63,7 +63,7 @@ static int survey_user(
 		    &rows[i], &has[i], err);
 		holders |= has[i] ? MEMBER_BIT(i) : 0;
 	}
-	last = &rows[change_log_choose(survey->log, name, 0, holders)];
+	last = &rows[change_log_choose_user(survey->log, name, holders)];
 	for (size_t i = 0; rc == 0 && is_deleted && i < survey->count; i++) {
 		if (has[i])
 			rc = add(survey, i, LACK_USER_DELETION, 0, name, err);
@@ -116,7 +116,7 @@ static int survey_key(const struct survey *survey, const struct merged_key *key,
 		holders |= has[i] ? MEMBER_BIT(i) : 0;
 	}
 	if (rc == 0 && key->differs)
-		rc = gathering_choose_key(survey->log, key->handle, holders, &last, err);
+		rc = gathering_choose_key(survey->log, events, key->handle, holders, &last, err);
 	for (size_t i = 0; rc == 0 && is_deleted && i < survey->count; i++) {
 		if (has[i])
 			rc = add(survey, i, LACK_KEY_DELETION, key->handle, rows[i].label, err);

@@ -161,7 +161,7 @@ static int merge_user(
 		return exists ? drop(users, name, err) : 0;
 	best = users->needs_quorum && is_admin(states, count)
 		   ? find_majority(states, count)
-		   : &states[change_log_choose(log, name, 0, holders)];
+		   : &states[change_log_choose_user(log, name, holders)];
 	if (best && best->found) {
 		rc = put(users, &best->row, exists, err);
 		return rc != 0 ? rc : report_namesake(users, &best->row, err);

@@ -17,7 +17,7 @@ static const char *const names[USERS] = {"alice", "bob", "dora"};
 struct account {
 	bool exists, is_locked;
 	unsigned char hash[32];
-	int person;           /* The step that created the user. */
+	int person;           /* The step that last deleted the name before the user's creation. */
 	int secret;           /* The step that set the password. */
 	uint64_t keys, owned; /* Bit masks of indexes into 'handles'. */
 };
@@ -35,7 +35,8 @@ static struct cluster {
 
 static uint64_t handles[KEYS_MAX];
 static size_t n_keys;
-static int step;
+static uint64_t synchronized; /* The keys that some HSM has received by synchronization. */
+static int step, last_deletion[USERS];
 static uint64_t seed, chance;
 /* In every other round, this HSM is never unreachable or deleted. */
 static size_t sheltered;
@@ -65,17 +66,19 @@ static void use_password(int secret)
 	ck_assert_int_eq(secret_set_text(&password, text), 0);
 }
 
-static void read_account(const struct partition *hsm, const char *name, struct account *account)
+static void read_account(const struct partition *hsm, size_t user, struct account *account)
 {
 	const struct account before = *account;
 	struct user_row row = {.failures = 0};
 
-	succeed(store_user_get(hsm->store, hsm->row.id, name, &row, &account->exists, &err));
+	succeed(store_user_get(hsm->store, hsm->row.id, names[user], &row, &account->exists, &err));
 	account->is_locked = account->exists && partition_user_is_locked(&row);
 	account->keys = account->owned = 0;
 	memcpy(account->hash, row.verifier.hash, sizeof(account->hash));
 	if (!before.exists)
-		account->person = step;
+		account->person = last_deletion[user];
+	else if (!account->exists)
+		last_deletion[user] = step;
 	if (memcmp(account->hash, before.hash, sizeof(before.hash)) != 0)
 		account->secret = step;
 }
@@ -113,7 +116,7 @@ static void read_cluster(void)
 		member->quorum = hsm.row.quorum[QUORUM_CLUSTER];
 		member->unextractable = 0;
 		for (size_t i = 0; i < USERS; i++)
-			read_account(&hsm, names[i], &member->accounts[i]);
+			read_account(&hsm, i, &member->accounts[i]);
 		for (size_t i = 0; i < n_keys; i++)
 			read_key(&hsm, i, member);
 	}
@@ -201,7 +204,8 @@ static void change_key(void)
 {
 	const size_t owner = below(4) > 0 ? 0 : below(USERS), action = below(8);
 	const size_t index = n_keys > 0 ? n_keys - 1 - below(n_keys < 3 ? n_keys : 3) : 0;
-	const char *other = names[1 + below(USERS - 1)];
+	const size_t sharee = 1 + below(USERS - 1);
+	const char *other = names[sharee];
 	const struct attribute_value value = {.attribute = below(3) ? ATTR_SIGN : ATTR_EXTRACTABLE};
 	const struct key_filter *key = KEY_HANDLE(handles[index]);
 
@@ -212,6 +216,13 @@ static void change_key(void)
 	for (size_t i = 0; i < now.count && (action == 5 || action == 6); i++)
 		now.members[i].may_have_missed |= value.attribute == ATTR_EXTRACTABLE &&
 						  (now.members[i].unextractable >> index & 1);
+	/* So does an HSM that ignores a repeated share or unshare of a synchronized key. */
+	for (size_t i = 0; i < now.count && action > 0 && action < 5; i++) {
+		const uint64_t shared = now.members[i].accounts[sharee].keys;
+		const uint64_t unchanged = action < 4 ? shared : ~shared;
+
+		now.members[i].may_have_missed |= ((synchronized & unchanged) >> index & 1) != 0;
+	}
 	if (action == 0 || n_keys == 0)
 		add_key(names[owner]);
 	else if (action < 4)
@@ -314,6 +325,9 @@ static void add_hsm(void)
 			const struct account *account = &now.members[i].accounts[user];
 
 			require((account->keys & ~keys_of(&before, user, account)) == 0);
+			if (i < before.count)
+				synchronized |=
+				    account->owned & ~before.members[i].accounts[user].owned;
 		}
 	}
 	for (size_t i = 0; i < before.count; i++)
@@ -352,6 +366,8 @@ START_TEST(a_new_hsm_invents_no_access)
 	chance = seed = number_from("LOCALHSM_TEST_SEED", 1) + (uint64_t)_i;
 	sheltered = seed % 2 ? below(2) : HSMS_MAX;
 	n_keys = 0;
+	synchronized = 0;
+	memset(last_deletion, 0, sizeof(last_deletion));
 	was_strict = false;
 	succeed(config_set_option_flag(config, 0, "disable_key_availability_check", true, &err));
 	now = (struct cluster){{{.view = first}, {.view = second}}, 2};

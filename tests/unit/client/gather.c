@@ -384,6 +384,79 @@ START_TEST(a_share_survives_a_new_password_but_does_not_pass_to_a_namesake)
 }
 END_TEST
 
+/* In the second case, an earlier user with the same name was deleted from both HSMs. */
+START_TEST(a_user_who_was_created_again_as_a_repair_gets_the_keys)
+{
+	if (_i == 1) {
+		succeed(create("dora", ROLE_CRYPTO_USER, NULL));
+		succeed(user_delete(connection, "dora", ROLE_CRYPTO_USER, NULL, &err));
+	}
+	lose(&second);
+	succeed(create("dora", ROLE_CRYPTO_USER, NULL));
+	switch_to("dora", ROLE_CRYPTO_USER);
+	make_key("own");
+	switch_to("admin", ROLE_ADMIN);
+	lose(&first);
+	succeed(create("dora", ROLE_CRYPTO_USER, NULL));
+	require_merge();
+	expect_same_keys(create_hsm(first.cluster_id, "us-east-1a").eni_ip, second.eni_ip, 1);
+}
+END_TEST
+
+/* Adding an HSM synchronizes the keys of the other HSMs. */
+static void synchronize_keys(void)
+{
+	succeed(delete_hsm(first.cluster_id, create_hsm(first.cluster_id, "us-east-1a").hsm_id));
+}
+
+/* Creates a key that is shared with bob and dora. The HSM 'absent' misses both shares. */
+static uint64_t share_twice_without(const struct hsm_view *absent, bool misses_creation)
+{
+	struct key_view key;
+	uint64_t handle;
+
+	succeed(create("dora", ROLE_CRYPTO_USER, NULL));
+	switch_to("alice", ROLE_CRYPTO_USER);
+	lose(misses_creation ? absent : NULL);
+	succeed(make_aes("lent", &key));
+	handle = key.reference;
+	key_view_done(&key);
+	lose(absent);
+	share_with_bob("attr.label=lent");
+	succeed(key_share(connection, KEY_HANDLE(handle), "dora", ROLE_CRYPTO_USER, NULL, &err));
+	lose(NULL);
+	return handle;
+}
+
+START_TEST(a_miss_that_synchronization_repaired_does_not_restore_a_revoked_share)
+{
+	const struct hsm_view *late = _i % 2 ? &first : &second, *other = _i % 2 ? &second : &first;
+	const uint64_t handle = share_twice_without(late, true);
+	struct hsm_view third;
+
+	synchronize_keys();
+	lose(other);
+	succeed(key_unshare(connection, KEY_HANDLE(handle), "bob", ROLE_CRYPTO_USER, NULL, &err));
+	lose(NULL);
+	relabel("attr.label=lent", "new");
+	if (_i >= 2)
+		require_merge();
+	third = create_hsm(first.cluster_id, "us-east-1a");
+	ck_assert_uint_eq(count_shares(third.eni_ip, "bob"), 0);
+	ck_assert_uint_eq(count_shares(third.eni_ip, "dora"), 1);
+}
+END_TEST
+
+/* Only the outdated HSM logs the repeated share, so that HSM has the newest change. */
+START_TEST(a_partly_repaired_key_is_still_outdated)
+{
+	(void)share_twice_without(_i ? &first : &second, false);
+	share_with_bob("attr.label=lent");
+	ck_assert_uint_eq(
+	    count_shares(create_hsm(first.cluster_id, "us-east-1a").eni_ip, "dora"), 1);
+}
+END_TEST
+
 /* The first HSM misses a change to a key, and then receives the next one. */
 START_TEST(new_hsm_gets_a_key_from_the_hsm_that_missed_no_change_to_it)
 {
@@ -454,6 +527,10 @@ int main(void)
 	    tests, a_share_survives_a_new_password_but_does_not_pass_to_a_namesake, 0, 2);
 	tcase_add_loop_test(
 	    tests, new_hsm_gets_a_key_from_the_hsm_that_missed_no_change_to_it, 0, 2);
+	tcase_add_loop_test(tests, a_user_who_was_created_again_as_a_repair_gets_the_keys, 0, 2);
+	tcase_add_loop_test(
+	    tests, a_miss_that_synchronization_repaired_does_not_restore_a_revoked_share, 0, 4);
+	tcase_add_loop_test(tests, a_partly_repaired_key_is_still_outdated, 0, 2);
 	tcase_add_test(tests, new_hsm_is_a_whole_copy_of_an_hsm_that_missed_no_change);
 	tcase_add_test(tests, new_hsm_enforces_mutual_tls_although_the_first_hsm_missed_the_change);
 	suite_add_tcase(suite, tests);
