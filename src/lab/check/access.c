@@ -316,6 +316,19 @@ struct approvers approvers_for_key_management(
 	    cluster, key, key->manage_quorum, check_key_spread(cluster, key)->held_by);
 }
 
+bool access_can_manage_key_on_any(
+    const struct inventory *cluster, const struct key_record *key, uint64_t hsms)
+{
+	for (hsms &= check_key_spread(cluster, key)->held_by; hsms != 0; hsms &= hsms - 1) {
+		const struct approvers here =
+		    count_key_approvers(cluster, key, key->manage_quorum, hsms & -hsms);
+
+		if (approvers_suffice(&here))
+			return true;
+	}
+	return false;
+}
+
 struct approvers approvers_for_key_usage_on(
     const struct inventory *cluster, const struct key_record *key, uint64_t hsm)
 {

@@ -101,6 +101,9 @@ struct approvers approvers_for_value(const struct inventory *cluster, unsigned v
  */
 struct approvers approvers_for_key_management(
     const struct inventory *cluster, const struct key_record *key);
+/* Returns true if one of the HSMs in 'hsms' has the key, and enough approvers to change it. */
+bool access_can_manage_key_on_any(
+    const struct inventory *cluster, const struct key_record *key, uint64_t hsms);
 /*
  * Counts the users who can approve a use of the key. A single HSM performs each operation, so this
  * returns the counts for the HSM with the most approvers.

@@ -179,6 +179,13 @@ class World:
             self.set_quorum(service, 2)
         self.delete_user(self.known.of_role("admin")[-1])
 
+    def replace_approver(self):
+        """Replaces an admin with one who has no signing key, and then requires that admin's approval."""
+        with self.missed():
+            self.shrink_board()
+            self.new_user("officer6")
+            self.set_quorum("quorum", 3)
+
     # These disruptions affect keys.
 
     def new_key(self, owner=None, sharees=None):
@@ -356,7 +363,11 @@ def draw(seed):
     barred = {kind for need, kinds in NEEDS.items() if need != SOUND_WORLDS[name][-1] for kind in kinds}
     weights = {kind: weight for kind, weight in {**MISSABLE, **OTHERS}.items() if kind not in barred}
     kinds = chance.choices(list(weights), list(weights.values()), k=chance.randint(2, 6))
-    return name, [(kind, chance.randrange(1 << 32)) for kind in kinds]
+    numbers = [chance.randrange(1 << 32) for _ in kinds]
+    # A weight in the tables would change the disruptions of every seed, including the fixed seeds in worlds.py.
+    if name == "full house" and numbers[0] % 4 == 0:
+        kinds[0] = "replace_approver"
+    return name, list(zip(kinds, numbers))
 
 
 def add_key_store(world):

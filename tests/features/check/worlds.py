@@ -16,15 +16,16 @@ import collections
 import copy
 import os
 import random
+import re
 import shutil
 import sys
 
 import lab
 import recipes
-from checking import COLLECT, role_of
+from checking import AES, COLLECT, role_of
 from mishaps import FAR_REGION, SOUND_WORLDS, draw, make_world
 from oracle import MIXED, find_truth
-from people import OTHER_KEY, State, follow
+from people import FIRST_KEY, OTHER_KEY, State, follow
 
 # These are regression tests: every seed except the first has caused a failure in the past.
 SEEDS = (1, 2019, 2022, 2087, 2203, 4076, 4094, 5114, 6001, 6172, 7305, 8022, 8066, 8254, 8337, 62633125,
@@ -188,6 +189,10 @@ class Trial:
         state, with_backups = State(self.estate), any("cloudhsmv2" in each["command"] for each in done)
         before = copy.copy(before)
         before.can = {each for each in before.can if with_backups or each[0] != "restore"}
+        # Admins who get control back by deleting an HSM must also be able to meet the quorum for quorum values.
+        if any("delete-hsm" in each["command"] for each in done) and (
+                ("service", "user") in find_truth(state, self.known, False).can):
+            before.can.add(("service", "quorum"))
         after = self.truth(state, lambda truth: harm(self.known, before, truth), with_backups)
         if lost := harm(self.known, before, after):
             self.faults.append(("harmful repair", where, sorted(lost), [each["command"] for each in done]))
@@ -323,6 +328,41 @@ class Worlds(lab.LabTest):
         finding, = (each for each in trial.check()["findings"] if "command" in each)
         self.assertTrue(follow(trial.estate, trial.known, finding))
         self.assertEqual(trial.check()["counts"]["critical"], 0)
+
+    def test_hsm_is_replaced_only_after_the_others_can_meet_every_quorum(self):
+        trial = Trial(self.lab, "full house", [("replace_approver", 1)])
+        world, report = trial.world, trial.check()
+        self.assertNotIn("delete-hsm", str(commands_of(report)))
+        affected = re.search(r"Don't delete the affected HSMs (.*?) yet, .*? for the 'quorum' service",
+                             "\n".join(each["message"] for each in report["findings"]))[1]
+        for hsm in re.findall(r"hsm-\w+", affected):
+            world.localhsm(f"fault set --kind unreachable --hsm-id {hsm}")
+        world.register("officer6", FIRST_KEY)
+        world.localhsm("fault clear")
+        finding, = commands_of(trial.check())
+        self.assertTrue(follow(trial.estate, trial.known, finding))
+        self.assertEqual(trial.check()["counts"]["critical"], 0)
+
+    def test_hsm_is_not_replaced_if_only_it_can_approve_changes_to_a_key(self):
+        trial = Trial(self.lab, "solo", [])
+        world = trial.world
+        first, *others = world.hsms()
+        line = f"{AES} managed --share-crypto-users carol --manage-key-quorum-value 2 --use-key-quorum-value 1"
+        self.assertTrue(world.act(["alice"], line, lambda session: session.ask(line)))
+        world.localhsm(f"fault set --hsm-id {first} --kind unreachable")
+        world.new_password("carol", "--deregister-quorum true")
+        world.localhsm("fault clear")
+        for hsm in others:
+            world.localhsm(f"fault set --hsm-id {hsm} --kind unreachable")
+        world.lock("admin")
+        world.localhsm("fault clear")
+        finding, = (each for each in trial.check()["findings"] if each["rule"] == "admins-locked")
+        self.assertNotIn("command", finding)
+        self.assertIn("enough approvers to meet the quorum for key", finding["message"])
+        world.localhsm(f"fault set --hsm-id {first} --kind unreachable")
+        world.register("carol", FIRST_KEY)
+        world.localhsm("fault clear")
+        self.assertIn(f"--hsm-id {first}", str(commands_of(trial.check())))
 
     def test_repair_waits_for_an_approver_whose_key_differs(self):
         trial = Trial(self.lab, "guarded", [])

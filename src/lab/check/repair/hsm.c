@@ -369,13 +369,18 @@ static void assess_dependents(
 		const struct approvers users = approvers_for_key_usage(cluster, key);
 		const struct approvers left =
 		    approvers_for_key_usage_on(cluster, key, spread->held_by & survivors);
+		const bool loses_quorum =
+		    (approvers_suffice(&users) && !approvers_suffice(&left)) ||
+		    (access_can_manage_key_on_any(cluster, key, ~survivors) &&
+			!access_can_manage_key_on_any(cluster, key, survivors));
 		char reference[KEY_REFERENCE_SIZE];
 
-		if (!spread->is_deleted && (spread->held_by & survivors) &&
-		    approvers_suffice(&users) && !approvers_suffice(&left) && count_item(effects))
+		if (!spread->is_deleted && (spread->held_by & survivors) && loses_quorum &&
+		    count_item(effects))
 			bytes_append_format(&effects->text,
 			    " If you delete the affected HSMs now, the remaining HSMs won't have "
-			    "enough approvers to meet the quorum for key %s.",
+			    "enough approvers to meet the quorum for key %s. First make sure that "
+			    "those HSMs have the key's users and their signing keys.",
 			    key_reference_text(key->reference, reference));
 	}
 }
@@ -506,6 +511,18 @@ static bool may_close_new_hsm(const struct inventory *cluster, uint64_t survivor
 	       !check_share_valid_anchor(cluster, survivors);
 }
 
+/* Returns the name of a service that has too few approvers on 'survivors', or NULL. */
+static const char *find_unmet_service(const struct inventory *cluster, uint64_t survivors)
+{
+	for (enum quorum_service service = 0; service < QUORUM_VALUES; service++) {
+		const struct approvers left = approvers_for_service(cluster, service, survivors);
+
+		if (!approvers_suffice(&left))
+			return quorum_service_name(service);
+	}
+	return NULL;
+}
+
 void repair_choose_replacement(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
@@ -526,6 +543,7 @@ void repair_choose_replacement(struct checker *checker)
 	if (context->has_faults || cluster->state != CLUSTER_ACTIVE ||
 	    !replacement_fits_quotas(cluster, context->to_replace) ||
 	    check_count_hsms(cluster->serving) < cluster->n_hsms ||
+	    find_unmet_service(cluster, cluster->serving & ~context->to_replace) ||
 	    may_close_new_hsm(cluster, cluster->serving & ~context->to_replace) ||
 	    (check_closed_hsms(cluster) != 0 &&
 		!access_can_manage_users(cluster, cluster->serving & ~context->to_replace)))
@@ -600,6 +618,16 @@ void repair_by_replacement(struct checker *checker)
 		checker->needs_restore = true;
 		advise(checker, EARLIER_BACKUP " If you saved a localhsm snapshot before the "
 					       "lockout, you can load that snapshot instead.");
+		return;
+	}
+	if (find_unmet_service(cluster, survivors) && access_can_manage_users(cluster, survivors)) {
+		advise(checker,
+		    "Don't delete the affected HSMs (%s) yet, because the other HSMs have too few "
+		    "approvers for the '%s' service. First make each affected HSM unreachable with "
+		    "'localhsm fault set --kind unreachable --hsm-id <ID>'. Have more admins "
+		    "register a signing key, after creating those admins if necessary, and run "
+		    "'localhsm fault clear'. " NEXT_CHECK,
+		    checker_hsm_names(checker, to_replace), find_unmet_service(cluster, survivors));
 		return;
 	}
 	impact = assess_impact(cluster, survivors);
