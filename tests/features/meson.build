@@ -60,6 +60,7 @@ feature_tests = {
   'migration/runbook_safety': ['long'],
   'migration/runbook_terms': ['long'],
   'migration/runbook_walk': ['long', 'exhaustive'],
+  'migration/second_round': ['long'],
   'parity/command': ['thorough'],
   'parity/level_2': ['long'],
   'parity/probe': ['long'],
