@@ -347,7 +347,7 @@ class Worlds(lab.LabTest):
         trial = Trial(self.lab, "solo", [])
         world = trial.world
         first, *others = world.hsms()
-        line = f"{AES} managed --share-crypto-users carol --manage-key-quorum-value 2 --use-key-quorum-value 1"
+        line = f"{AES} managed --share-crypto-users bob carol --manage-key-quorum-value 3 --use-key-quorum-value 2"
         self.assertTrue(world.act(["alice"], line, lambda session: session.ask(line)))
         world.localhsm(f"fault set --hsm-id {first} --kind unreachable")
         world.new_password("carol", "--deregister-quorum true")
