@@ -141,8 +141,16 @@ static void withhold_secrets(struct redaction *redaction, const struct args *arg
 	const struct secret *secret;
 
 	for (unsigned i = 0; i < args->n_values; i++) {
-		for (size_t j = 0; (secret = args_secret_at(args, i, j)) != NULL; j++)
-			(void)redaction_admit(redaction, VALUE_SECRET, secret_text(secret));
+		for (size_t j = 0; (secret = args_secret_at(args, i, j)) != NULL; j++) {
+			const char *path = strstr(secret_text(secret), "://");
+
+			if (secret->len > 0)
+				(void)redaction_admit(redaction, VALUE_SECRET, secret_text(secret));
+			/* The user may have put the secret itself after "fileb://". */
+			if (path)
+				(void)redaction_admit(
+				    redaction, VALUE_SECRET, path + strlen("://"));
+		}
 	}
 }
 

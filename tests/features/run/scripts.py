@@ -121,6 +121,7 @@ class ScriptsTest(LabTest):
         mistakes = {
             f"{IMPORT} keys/mistake": "keys/mistake: No such file",
             f"{NEW_KEY} a --attributes extractable=mistake": "extractable must be true or false, not 'mistake'",
+            change_user("delete", "a-mistake"): "invalid character '-'",
             "configure-cli --log-level mistake": "invalid value 'mistake'",
             "localhsm kms generate-data-key --key-id mistake --key-spec AES_256": "Invalid keyId 'mistake'",
             "localhsm kms create-key --policy file://missing.json": "paramfile file://missing.json",
@@ -156,6 +157,7 @@ class ScriptsTest(LabTest):
             CLOUDHSM_PIN=alice:Top-secret cloudhsm-cli key list --filter Top-secret
             CLOUDHSM_PIN=alice:Top-secret cloudhsm_mgmt_util Top-secret
             LOCALHSM_ADMIN_PASSWORD=Top-secret localhsm kms describe-key --key-id alias/Top-secret
+            localhsm kms encrypt --key-id alias/a --plaintext fileb://Top-secret
             echo Top-secret >input.json; localhsm kms create-key --cli-input-json file://input.json
             """ + session("Top-secret"))
         self.assertIn("CLOUDHSM_ROLE has invalid value '...'", said)
