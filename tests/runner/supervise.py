@@ -128,12 +128,14 @@ def run_restricted(command, programs, scratch):
     return 1 if undeclared else status
 
 
-def link_stubs(scratch):
-    """Creates the test's own link to the stubs of unavailable packages, which record calls next to that link."""
+def copy_stubs(scratch):
+    """Gives the test its own copy of the stubs of unavailable packages, which record calls next to that copy.
+
+    A link wouldn't do, because a test may switch to a user who can't read the build directory.
+    """
     if stubs := os.environ.get("LOCALHSM_TEST_STUBS"):
-        link = os.environ["LOCALHSM_TEST_STUBS"] = os.path.join(scratch, "stubs")
-        os.symlink(stubs, link)
-        with open(link + ".calls", "w", encoding="utf-8") as calls:
+        copy = os.environ["LOCALHSM_TEST_STUBS"] = shutil.copytree(stubs, os.path.join(scratch, "stubs"))
+        with open(copy + ".calls", "w", encoding="utf-8") as calls:
             os.fchmod(calls.fileno(), 0o666)
 
 
@@ -163,7 +165,7 @@ def main(command):
         programs = os.environ.pop("LOCALHSM_TEST_PATH", None)
         log = os.path.join(scratch, "sanitizer")
         set_sanitizer_options(log)
-        link_stubs(scratch)
+        copy_stubs(scratch)
         status = run_restricted(command, programs, scratch) if programs else run(command)
         if reasons := skip_reasons():
             # summary.py shows the last line of a skipped test as the reason.
