@@ -101,6 +101,7 @@ struct error {
 	 * - ERR_ESTATE_BUSY: the ID of the process that holds the lock, or 0.
 	 * - ERR_KEY_NOT_SINGLE: the number of matching keys.
 	 * - ERR_LUNA_REFUSED: an enum luna_code.
+	 * - ERR_USAGE: the errno value if a file:// URL couldn't be read, or 0.
 	 */
 	int number;
 	struct places text_places, hint_places;

@@ -276,8 +276,8 @@ struct fan_out {
 	 * "key-delete". 'subject' is the affected username or key label, or NULL.
 	 */
 	const char *kind, *subject;
-	const char
-	    *item; /* Names the changed user or service in a warning, if 'subject' is NULL. */
+	/* Names the changed user or service in a warning, if 'subject' is NULL. */
+	const char *item;
 	uint64_t deleted_key; /* The reference of the key that the request deletes, or 0. */
 	/*
 	 * An optional callback that runs once inside the transaction, before 'each' is called for

@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "base/guess.h"
+#include "base/sentence.h"
 #include "base/text.h"
 #include "json/json-object.h"
 #include "localhsm/config.h"
@@ -90,7 +91,7 @@ static int refuse(const struct check *check, const char *name, const char *what)
 	char reason[PLACE_MAX + REASON_MAX];
 	const char *dot = check->place[0] && name[0] ? "." : "";
 
-	snprintf(reason, sizeof(reason), "%s%s%s %s", check->place, dot, name, what);
+	sentence_print(reason, sizeof(reason), "%s%s%s %s", check->place, dot, name, what);
 	return error_raise(check->err, ERR_CONFIG_INVALID, check->path, reason);
 }
 

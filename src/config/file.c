@@ -8,6 +8,7 @@
 #include "config/private.h"
 #include "json/json.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -166,8 +167,10 @@ static int load(const char *program, const char *client_dir, const char *file,
 	struct config *loaded = NULL;
 	int rc = read_config(program, client_dir, file, &loaded, err);
 
-	if (rc == 0)
-		rc = config_check_servers(loaded->root, loaded->path, err);
+	if (rc != 0)
+		return rc;
+	assert(loaded);
+	rc = config_check_servers(loaded->root, loaded->path, err);
 	if (rc == 0)
 		rc = config_check_borrowed(loaded, err);
 	if (rc != 0)

@@ -6,6 +6,7 @@
 #include "crypto/crypto.h"
 #include "partition/key/conditions.h"
 
+#include <assert.h>
 #include <string.h>
 
 struct wrapping {
@@ -62,6 +63,7 @@ static int wrap_with(struct connection *connection, struct wrapping *wrapping, s
 
 	if (rc)
 		return rc;
+	assert(link);
 	memcpy(wrapping->hsm_id, link->hsm.hsm_id, sizeof(wrapping->hsm_id));
 	return partition_wrap(&link->partition, &link->session, wrapping->parameters,
 	    wrapped->payload_reference, wrapped->wrapping_reference, wrapping->approvals, wrapped,

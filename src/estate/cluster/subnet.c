@@ -53,7 +53,8 @@ static struct subnet_row row_in_zone(const char *region, unsigned zone, unsigned
 {
 	struct subnet_row row = {.subnet_id = ""};
 
-	(void)snprintf(row.zone, sizeof(row.zone), "%s%c", region, 'a' + (int)zone);
+	(void)snprintf(
+	    row.zone, sizeof(row.zone), "%.*s%c", REGION_MAX - 1, region, 'a' + (int)zone);
 	(void)snprintf(row.cidr, sizeof(row.cidr), "10.%hhu.%hhu.0/%hhu",
 	    (unsigned char)region_index(region), (unsigned char)(zone + 1), prefix_bits);
 	return row;

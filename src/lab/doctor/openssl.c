@@ -51,11 +51,9 @@ static bool has_module(const char *dir, const char *name)
 
 	if (name[0] == '/')
 		return file_exists(name);
-	(void)snprintf(path, sizeof(path), "%s/%s", dir, name);
-	if (file_exists(path))
+	if (file_exists_in(dir, name))
 		return true;
-	(void)snprintf(path, sizeof(path), "%s/%s.so", dir, name);
-	return file_exists(path);
+	return snprintf(path, sizeof(path), "%s/%s.so", dir, name) < PATH_MAX && file_exists(path);
 }
 
 /*

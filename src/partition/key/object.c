@@ -116,7 +116,7 @@ int key_object_add_sharee(struct key_object *key, const char *username, struct e
 		return error_raise(err, ERR_MEMORY);
 	view->sharees = grown;
 	memset(&grown[view->n_sharees], 0, sizeof(*grown));
-	strncpy(grown[view->n_sharees].username, username, USERNAME_MAX);
+	memcpy(grown[view->n_sharees].username, username, strnlen(username, USERNAME_MAX));
 	view->n_sharees++;
 	return 0;
 }

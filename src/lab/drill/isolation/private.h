@@ -136,8 +136,7 @@ struct copy {
 enum overlay_substitute {
 	SUBSTITUTE_NONE,
 	SUBSTITUTE_TRY_LANDLOCK,  /* This is preferred, because the command can write to copies. */
-	SUBSTITUTE_TRY_READ_ONLY, /* The command failed, perhaps because it uses hard-coded paths.
-				   */
+	SUBSTITUTE_TRY_READ_ONLY, /* The command failed, perhaps because of a hard-coded path. */
 	SUBSTITUTE_READ_ONLY,     /* Landlock is unavailable, or it obstructed the command. */
 	SUBSTITUTE_LANDLOCK,      /* The mounts failed, or they obstructed the command. */
 };
