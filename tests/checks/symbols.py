@@ -47,6 +47,8 @@ ALLOWED = {("base", "real-time", "clock_gettime"), ("sqlite-driver", "open", "cl
            ("postgres-driver", "options", "getenv"), ("postgres-driver", "options", "environ"),
            # run --guess and a drill's trial reach every layer, also those that have no ports.
            ("base", "sandbox", "secure_getenv"), ("base", "sandbox", "environ"),
+           # The summary of 'run' hides the passwords of the credential variables in every program.
+           ("base", "redact", "getenv"),
            # The drill starts processes, and limits their real time.
            *(("drill", "isolation_process", name) for name in ("_exit", "setenv", "sigaction", "sigprocmask")),
            *(("drill", "isolation_isolation", name) for name in ("_exit", "environ", "setenv")),
