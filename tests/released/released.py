@@ -183,6 +183,14 @@ class KilledArchive(Archive):
         self.compare_all(lambda name: self.of_files(name, "finished"), finish=self.SLOW)
 
 
+class Version090Test(KilledArchive, LabTest):
+    """Covers the scenarios in record.py."""
+
+    ARCHIVE = "version-0.9.0.tar.xz"
+    ANSWERS = 28
+    SLOW = frozenset({"killed_clone", "killed_create", "killed_kms", "killed_unwrap"})
+
+
 class Version080Test(KilledArchive, LabTest):
     """Covers the scenarios of Version070Test, and an HSM that is still being created under 'lag short'."""
 

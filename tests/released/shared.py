@@ -114,6 +114,11 @@ class Version080Test(Version060Test):
     SLOW = released.Version080Test.SLOW
 
 
+class Version090Test(Version060Test):
+    ARCHIVE, ANSWERS = released.Version090Test.ARCHIVE, released.Version090Test.ANSWERS
+    SLOW = released.Version090Test.SLOW
+
+
 class Version050Test(Dumped, lab.LabTest):
     ARCHIVE, ANSWERS = released.Version050Test.ARCHIVE, released.Version050Test.ANSWERS
     SLOW = released.Version050Test.SLOW
