@@ -146,10 +146,12 @@ static void withhold_secrets(struct redaction *redaction, const struct args *arg
 
 			if (secret->len > 0)
 				(void)redaction_admit(redaction, VALUE_SECRET, secret_text(secret));
-			/* The user may have put the secret itself after "fileb://". */
-			if (path)
-				(void)redaction_admit(
-				    redaction, VALUE_SECRET, path + strlen("://"));
+			/*
+			 * The user may have put the secret itself after "fileb://". The message
+			 * shortens a long path, so partial matches must be hidden too.
+			 */
+			if (path && is_unreadable_file(redaction->refusal))
+				redaction_withhold(redaction, path + strlen("://"));
 		}
 	}
 }

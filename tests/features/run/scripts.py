@@ -158,6 +158,7 @@ class ScriptsTest(LabTest):
             CLOUDHSM_PIN=alice:Top-secret cloudhsm_mgmt_util Top-secret
             LOCALHSM_ADMIN_PASSWORD=Top-secret localhsm kms describe-key --key-id alias/Top-secret
             localhsm kms encrypt --key-id alias/a --plaintext fileb://Top-secret
+            localhsm kms encrypt --key-id alias/a --plaintext "fileb://Top-secret$(seq 300)Top-secret"
             echo Top-secret >input.json; localhsm kms create-key --cli-input-json file://input.json
             """ + session("Top-secret"))
         self.assertIn("CLOUDHSM_ROLE has invalid value '...'", said)
