@@ -333,6 +333,9 @@ static bool is_safe_for_summary(
 	if (kind == VALUE_SECRET)
 		return !find_whole_value(refusal->text, value) &&
 		       !find_whole_value(refusal->hint, value);
+	/* The user may have passed a JSON file's contents, with its passwords, as the file name. */
+	if (redaction->is_private && strchr(value, '{'))
+		return false;
 	return kind != VALUE_UNKNOWN && !redaction->takes_secret && !strpbrk(value, "\r\n") &&
 	       !redact_password_at(value);
 }

@@ -157,6 +157,7 @@ class ScriptsTest(LabTest):
             CLOUDHSM_PIN=alice:Top-secret cloudhsm-cli key list --filter Top-secret
             CLOUDHSM_PIN=alice:Top-secret cloudhsm_mgmt_util Top-secret
             LOCALHSM_ADMIN_PASSWORD=Top-secret localhsm kms describe-key --key-id alias/Top-secret
+            localhsm apply '{{"clusters": [{{"admin-password": "Top-secret"}}]}}'
             localhsm kms encrypt --key-id alias/a --plaintext fileb://Top-secret
             localhsm kms encrypt --key-id alias/a --plaintext "fileb://Top-secret$(seq 300)Top-secret"
             echo Top-secret >input.json; localhsm kms create-key --cli-input-json file://input.json
