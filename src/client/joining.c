@@ -48,11 +48,23 @@ static void report(
 	    .request = names_hash(text, strlen(text))});
 }
 
-static void withdraw(const char *hsm_id, const struct change_type *type, const char *item)
+/* Returns true if 'change', which has the type 'type', makes up for a change that was missed. */
+static bool repairs(
+    const struct fan_out *change, const struct change_type *type, const struct change_type *missed)
+{
+	if (type == missed)
+		return true;
+	if (!type->replaces_user || !starts_with(missed->kind, "user-"))
+		return false;
+	/* An HSM that missed a deletion ignores the new user, and keeps the old password. */
+	return strcmp(missed->kind, "user-delete") != 0 || change->accepted == change->asked;
+}
+
+static void withdraw(const char *hsm_id, const struct fan_out *change,
+    const struct change_type *type, const char *item)
 {
 	for (size_t i = 0; i < ARRAY_LENGTH(types); i++) {
-		if (type == &types[i] ||
-		    (type->replaces_user && starts_with(types[i].kind, "user-")))
+		if (repairs(change, type, &types[i]))
 			report(DIAGNOSTIC_WITHDRAWAL, hsm_id, &types[i], item);
 	}
 }
@@ -83,6 +95,6 @@ void connection_report_joining(const struct connection *connection, const struct
 		const struct hsm_link *link = &connection->links[i];
 
 		if (link->session.role != ROLE_NONE && !link->refused && !link->lacks_user)
-			withdraw(link->hsm.hsm_id, type, item);
+			withdraw(link->hsm.hsm_id, change, type, item);
 	}
 }

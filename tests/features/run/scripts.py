@@ -214,6 +214,10 @@ class ScriptsTest(LabTest):
                                       r"1 of 2 \[change-during-join\]: HSM \S+ missed the creation of user carol.*"
                                       r"2 of 2 .* missed the password change for user alice")
 
+    def test_creating_a_user_again_does_not_repair_a_missed_deletion(self):
+        script = CREATE_HSM + change_user("delete", "alice") + WAIT + change_user("create", "alice")
+        self.assertIn("missed the deletion of user alice", self.summary(script, "--lag", "short", *TEMPORARY))
+
     def test_a_change_that_is_repeated_undone_or_synchronized_is_quiet(self):
         create = change_user("create", "carol")
         script = (f"set -e{CREATE_HSM}{NEW_KEY} a\n" + create + change_user("change-password", "carol") +
