@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/diagnostic.h"
+#include "base/text.h"
 #include "base/utf8.h"
 
 #include <ctype.h>
@@ -199,7 +200,11 @@ static bool find_value(const char *text, const char *value, bool *marks)
 				memset(marks + at, true, n);
 			at += n > 0 ? n : 1;
 		}
-		value += part_len > 0 ? part_len : 1;
+		/* A message can quote the path of a file:// URL without its prefix. */
+		if (starts_with(value, "://"))
+			value += strlen("://");
+		else
+			value += part_len > 0 ? part_len : 1;
 	}
 	return found;
 }

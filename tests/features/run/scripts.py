@@ -160,6 +160,7 @@ class ScriptsTest(LabTest):
             localhsm apply '{{"clusters": [{{"admin-password": "Top-secret"}}]}}'
             localhsm kms encrypt --key-id alias/a --plaintext fileb://Top-secret
             localhsm kms encrypt --key-id alias/a --plaintext "fileb://Top-secret$(seq 300)Top-secret"
+            localhsm kms create-key --policy 'file://Top-secret\nsecond line'
             echo Top-secret >input.json; localhsm kms create-key --cli-input-json file://input.json
             """ + session("Top-secret"))
         self.assertIn("CLOUDHSM_ROLE has invalid value '...'", said)
