@@ -30,7 +30,7 @@ server.listen('s.sock', () =>
 END
 
 step 'the check finds a program that has not loaded the provider'
-fails_with 'the HSM did not sign' node check.js ec.key ec.crt
+fails_with 'The signature is invalid' node check.js ec.key ec.crt
 
 for encoding in reference-pem cloudhsm-reference-pem; do
 	step "signatures and TLS with $encoding"

@@ -15,7 +15,8 @@ import packages
 SKIPPED = 77
 # These files are exempt because they run in a separate Debian system, set up the tests' PATH, or test this check.
 EXEMPT = {"scripts/test", "tests/lib/debian-root.sh", "tests/packaging/inside.sh", "tests/runner/runner_test.py",
-          "tests/packaging/package", "tests/packaging/tarball", "tests/portability/image"}
+          "tests/packaging/package", "tests/packaging/tarball", "tests/portability/image", "tests/bare",
+          "tests/runner/meson.build"}
 SYSTEM_DIRECTORY = r"(?:/usr(?:/local)?)?/s?bin"
 ABSOLUTE_PATH = re.compile(rf"(?:^|[\s=:(\[!`])[\"']?((?:{SYSTEM_DIRECTORY}|/usr/share/java)/[\w.+-]*\w)")
 # Matches a PATH that includes a system directory. Appending one after $PATH is harmless, because the stubs for
@@ -55,7 +56,7 @@ def main():
     if not shutil.which("dpkg-query"):
         print("this system has no Debian packages")
         return SKIPPED
-    if "LOCALHSM_TEST_STUBS" in os.environ:
+    if (stubs := os.environ.get("LOCALHSM_TEST_STUBS")) and os.listdir(stubs):
         print("it needs the file list of every package, and a package is unavailable")
         return SKIPPED
     return "\n".join(faults(dict(packages.test_sources()), packages.Provided(["build", "test"]))) or 0
