@@ -17,7 +17,7 @@ configured() {
 	OPENSSL_CONF=$PWD/hsm.cnf node "$@"
 }
 
-PROVIDER=$LOCALHSM_TEST_PROVIDER from_manual hsm.cnf
+LOCALHSM_OPENSSL_PROVIDER=$LOCALHSM_TEST_PROVIDER from_manual hsm.cnf
 from_manual check.js
 cat >tls.js <<'END'
 const fs = require('fs'), tls = require('tls'), [name, version] = process.argv.slice(2);
@@ -47,5 +47,5 @@ step 'what goes wrong is an error'
 CLOUDHSM_PIN=nobody:Password123 fails_with 'request failed' configured check.js ec.key ec.crt
 grep -q 'Incorrect authentication credentials' "$LOCALHSM_HOME"/client/run/cloudhsm-openssl-provider.log*
 fails_with DECODER node check.js ec.key ec.crt
-PROVIDER=$lab/none.so from_manual hsm.cnf
+LOCALHSM_OPENSSL_PROVIDER=$lab/none.so from_manual hsm.cnf
 fails_with DECODER configured check.js ec.key ec.crt
