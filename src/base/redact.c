@@ -430,12 +430,15 @@ bool redaction_append_hint(const struct redaction *redaction, struct bytes *out)
 	const struct error hint = {.text_places = refusal->hint_places};
 	const bool hides_all = redaction->is_incomplete || evidence_of(refusal) == QUOTES_INPUT;
 	bool marks[ERROR_HINT_MAX] = {false};
+	bool is_whole = true;
 
 	find_values(refusal->hint, &redaction->withheld, marks);
-	for (size_t i = 0; i < sizeof(marks); i++)
+	for (size_t i = 0; i < sizeof(marks); i++) {
 		marks[i] = (marks[i] || hides_all) && error_may_quote(&hint, i);
+		is_whole = is_whole && !marks[i];
+	}
 	append_unmarked(refusal->hint, marks, out);
-	return !memchr(marks, true, sizeof(marks));
+	return is_whole;
 }
 
 void redaction_apply(const struct redaction *redaction, struct error *err)

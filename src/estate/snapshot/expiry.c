@@ -68,8 +68,8 @@ int snapshot_list_expired(struct estate *estate, struct bytes *lines, struct err
 	if (rc == 0)
 		rc = list_expirable(estate->store, &after, err);
 	rest = (char *)before.data;
-	for (const char *line = strsep(&rest, "\n"); rc == 0 && rest; line = strsep(&rest, "\n")) {
-		if (!strstr(bytes_text(&after), line))
+	for (const char *line = strsep(&rest, "\n"); rc == 0 && line; line = strsep(&rest, "\n")) {
+		if (line[0] != '\0' && !strstr(bytes_text(&after), line))
 			bytes_append_format(lines, "%s\n", line);
 	}
 	bytes_done(&before);
