@@ -81,6 +81,10 @@ class ClusterRoute(CopyingRoute):
             yield "Other user", (f"{name} (admin): UNCONFIRMED, because no login shows that this is the source's admin "
                                  "of that name, and an admin can reset any password")
 
+    def existing_admins(self) -> Collection[str]:
+        return [name for name in self.destination_check.unconfirmed_admins(self.creates_cluster)
+                if not self.users.is_missing(name)]
+
     def has_kept_promise(self, heading: str, text: str) -> bool:
         if heading == "Signing key":
             return self.users.has_kept_signing_key_promise(text)

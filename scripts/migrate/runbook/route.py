@@ -140,6 +140,10 @@ class BaseRoute(abc.ABC):
         """Returns the command-line options that are specific to this migration method."""
         return ()
 
+    def existing_admins(self) -> Collection[str]:
+        """Returns the unconfirmed admins whom the run won't add, because the destination already has them."""
+        return ()
+
     def has_kept_promise(self, heading: str, text: str) -> bool:
         """Returns true if the migration has done what a line of earlier terms promised, so the line may disappear."""
         return False
@@ -265,7 +269,7 @@ class BaseRoute(abc.ABC):
         self.terms.review([
             ("Account", self._caller_arn.split(":")[4] if self._caller_arn else "none, because this is a rehearsal"),
             ("Source", f"{self.source.title} in {self.plan.source}"), *self.own_terms(),
-            ("Steps", self.steps), *describe_plan(self.plan, carries_all_keys),
+            ("Steps", self.steps), *describe_plan(self.plan, carries_all_keys, self.existing_admins()),
             *(("Override", option) for option in self.options.exceptions),
             *(("Warning", warning) for warning in sorted(self.report.warnings)),
             ("Plan", f"SHA-256 {digest(suffix=self._plan_text)}"), ("Code", f"SHA-256 {self._code_digest}")],

@@ -12,7 +12,7 @@ import collections
 import dataclasses
 import json
 from pathlib import Path
-from typing import Any, Callable, Iterable, Tuple
+from typing import Any, Callable, Collection, Iterable, Tuple
 
 from .errors import Fatal, UsageError
 from .files import read_possibly_truncated, write_durably
@@ -53,7 +53,7 @@ def shorten(labels: list[str]) -> str:
     return listing(labels[:MAX_LABELS]) + (f", and {len(labels) - MAX_LABELS} more" if len(labels) > MAX_LABELS else "")
 
 
-def describe_plan(plan: Plan, carries_all_keys: bool) -> Lines:
+def describe_plan(plan: Plan, carries_all_keys: bool, existing_admins: Collection[str]) -> Lines:
     """Lists the keys and users. A backup or an in-place migration carries even the keys that the plan excludes."""
     groups = collections.defaultdict(list)
     for planned in (each for each in plan.keys.values() if not plan.looks_temporary(each.key)):
@@ -68,7 +68,8 @@ def describe_plan(plan: Plan, carries_all_keys: bool) -> Lines:
         yield heading, f"{plural(len(labels), 'key')}{access}: {shorten(labels)}"
     users = collections.defaultdict(list)
     for name, user in plan.users.items():
-        users[USER_OUTCOMES.get(user.method, "not migrated")].append(name + " (admin)" * (user.role == "admin"))
+        method = "exists" if name in existing_admins and user.method in ("create", "replicate") else user.method
+        users[USER_OUTCOMES.get(method, "not migrated")].append(name + " (admin)" * (user.role == "admin"))
     yield from (("Users", f"{outcome}: {listing(names)}") for outcome, names in users.items() if plan.kind != "kms")
     yield from describe_lost_quorums(plan)
     if not plan.is_complete:

@@ -94,8 +94,10 @@ class AdminsTest(Case):
         first = self.migrate("--destination-cluster-id", other,
                              credentials=f"{self.credentials}admin ours:{PASSWORD}\n")
         self.make_plan("--to", "cluster", "--unrelated")
-        for result in first, self.migrate("--preflight", status=None):
+        second = self.migrate("--preflight", status=None)
+        for result in first, second:
             self.assertEqual(re.findall(r"(\w+) \(admin\): UNCONFIRMED", result.stdout), ["theirs"], str(result))
+        self.assertEqual(re.findall(r"Users +(.*): .*theirs", second.stdout), ["already on the destination"])
 
 
 if __name__ == "__main__":
