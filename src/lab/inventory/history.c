@@ -193,6 +193,37 @@ static int read_user_history(struct inventory *cluster, struct error *err)
 	return rc;
 }
 
+/* Applies the rule by which key synchronization tells a user from a namesake. */
+static int find_namesake(const struct inventory *cluster, struct change_log *log,
+    struct inventory_user *user, struct error *err)
+{
+	struct user_row row;
+	uint32_t same = 0;
+	bool found = false;
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && !found && i < log->count; i++)
+		rc = store_user_get(
+		    cluster->store, log->members[i].row.id, user->name, &row, &found, err);
+	if (rc == 0 && found)
+		rc = change_log_find_user(log, &row, &same, err);
+	user->has_namesake = __builtin_popcount(same) < __builtin_popcountll(user->spread.held_by);
+	return rc;
+}
+
+static int read_namesakes(struct inventory *cluster, struct error *err)
+{
+	struct change_log log = {.members = cluster->partitions, .count = cluster->n_partitions};
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < cluster->n_users; i++) {
+		if (cluster->users[i].spread.differs && cluster->users[i].role == ROLE_CRYPTO_USER)
+			rc = find_namesake(cluster, &log, &cluster->users[i], err);
+	}
+	change_log_done(&log);
+	return rc;
+}
+
 static int read_key_deletions(struct inventory *cluster, struct error *err)
 {
 	struct audit_words lifecycle = {NULL, 0};
@@ -257,6 +288,8 @@ int inventory_read_history(struct inventory *inventory, struct error *err)
 		values_differ |= inventory->quorum_lower_on[i] != 0;
 	if (users_differ)
 		rc = read_user_history(inventory, err);
+	if (rc == 0 && users_differ)
+		rc = read_namesakes(inventory, err);
 	if (rc == 0 && has_missing_keys)
 		rc = read_key_deletions(inventory, err);
 	if (rc == 0 && keys_differ)

@@ -364,6 +364,23 @@ class Worlds(lab.LabTest):
         world.localhsm("fault clear")
         self.assertIn(f"--hsm-id {first}", str(commands_of(trial.check())))
 
+    def test_key_of_a_namesake_waits_for_the_password_repair(self):
+        trial = Trial(self.lab, "solo", [])
+        world = trial.world
+        world.new_user("erin")
+        world.localhsm(f"fault set --hsm-id {world.hsms()[0]} --kind unreachable")
+        self.assertTrue(world.on_user("delete", "erin", ""))
+        self.assertTrue(world.on_user("create", "erin", f"--password {lab.PASSWORD}"))
+        world.new_key("erin", [])
+        world.localhsm("fault clear")
+        world.localhsm("clock advance --by 1h")
+        self.assertIn("User erin was deleted and created again", str(trial.check()["findings"]))
+        for step in "user change-password", "clock advance":
+            finding, = (each for each in commands_of(trial.check()) if each["rule"].startswith("inconsistent"))
+            self.assertIn(step, finding["command"])
+            self.assertTrue(follow(trial.estate, trial.known, finding))
+        self.assertNotIn("inconsistent-key", [each["rule"] for each in trial.check()["findings"]])
+
     def test_repair_waits_for_an_approver_whose_key_differs(self):
         trial = Trial(self.lab, "guarded", [])
         world = trial.world

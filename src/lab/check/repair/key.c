@@ -132,19 +132,40 @@ static const char *find_missing_user(
 	return NULL;
 }
 
+/* Returns the name of the first of the key's users who has a namesake, or NULL. */
+static const char *find_reused_name(const struct inventory *cluster, const struct key_record *key)
+{
+	for (size_t i = 0; i <= key->n_sharees; i++) {
+		const struct inventory_user *user =
+		    inventory_user(cluster, i == 0 ? key->owner : key->sharees[i - 1]);
+
+		if (user && user->has_namesake)
+			return user->name;
+	}
+	return NULL;
+}
+
 static void await_copy(
     struct checker *checker, const struct key_record *key, const struct spread *spread)
 {
 	const char *user = find_missing_user(checker->cluster, key, spread->missing_on);
+	const char *reused = find_reused_name(checker->cluster, key);
 	const enum cluster_state state = checker->cluster->state;
 	const uint64_t down = checker->cluster->serving & ~access_responding_hsms(checker->cluster);
 
 	if (user) {
 		advise(checker,
-		    "The account for user %s is missing from some HSMs. Fix that account first. "
-		    "The cluster will then automatically copy the key to the HSMs that don't have "
-		    "it.",
+		    "The account for user %s is missing from some HSMs. Fix that account first, "
+		    "because the cluster copies a key only to HSMs that have its "
+		    "users. " NEXT_CHECK,
 		    user);
+	} else if (reused) {
+		advise(checker,
+		    "User %s was deleted and created again, but some HSMs still have the deleted "
+		    "account. The cluster doesn't copy keys between the two accounts. First set "
+		    "the user's password again, which gives the new user the keys of both "
+		    "accounts. " NEXT_CHECK,
+		    reused);
 	} else if (state != CLUSTER_ACTIVE && state != CLUSTER_DEGRADED) {
 		advise(checker, "The key will be copied to the other HSMs when the cluster returns "
 				"to the ACTIVE state.");
@@ -326,9 +347,10 @@ static bool can_make_consistent(
 	else if (choices > 0 && (spread->newest_on == 0 || is_model_behind))
 		advise(checker,
 		    "No repair command is shown, because the audit logs don't reveal which copy of "
-		    "the key is correct. Ask user %s to find the inconsistent attributes with 'key "
-		    "list --verbose'. That user must then set each of those attributes to its "
-		    "intended value.",
+		    "the key is correct. Ask user %s to find the inconsistent attributes and "
+		    "shared users with 'key list --verbose'. That user must then set each of those "
+		    "attributes to its intended value, and run 'key share' or 'key unshare' for "
+		    "each of those users.",
 		    key->owner);
 	else if (breaks_quorum(checker->cluster, key, model))
 		advise(checker, "A user's access to the key was removed on some HSMs, but not on "
