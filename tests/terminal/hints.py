@@ -282,6 +282,21 @@ class HintTest(LabTest):
                      "key wrap aes-zero-pad --payload-filter attr.label=k --wrapping-filter attr.label=w",
                      "--payload-approval", "key-management")
 
+    def test_hints_under_the_alternatives_of_quorum_guesses_can_be_followed(self):
+        self.estate = self.lab.estate("quorum")
+        set_value = "quorum token-sign set-quorum-value --service {} --value {}".format
+        trust = "key set-attribute --filter attr.label={} --name trusted --value true".format
+        self.must(CLI, [LOGIN_ALICE, AES + " --share-crypto-users bob --manage-key-quorum-value 2 "
+                        "--use-key-quorum-value 2", AES.replace("label k", "label plain"),
+                        "logout", LOGIN_ADMIN, set_value("user", 2)], {})
+        for guess, line, hint, step in (
+                ("TRUSTED_WITHOUT_QUORUM", trust("k"), "Use a key without a quorum", trust("plain")),
+                ("UNGUARDED_QUORUM_VALUE", set_value("user", 1), "for the 'quorum' service", set_value("quorum", 2))):
+            env = {"LOCALHSM_GUESS": guess}
+            self.assertIn(hint, self.error_of(self.type_in(CLI, [LOGIN_ADMIN, line], env))[1])
+            self.must(CLI, [LOGIN_ADMIN, step], env)
+        self.approve("QUORUM_REQUIRED", set_value("user", 1), "--approval", "quorum")
+
     def summary_of(self, line):
         """Returns what 'localhsm run' says about a shell command whose own output is discarded."""
         return self.estate.run("localhsm", "run", "--network", "--", "sh", "-c", f"{line} >/dev/null 2>&1").stderr

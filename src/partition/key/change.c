@@ -56,8 +56,12 @@ int partition_key_set_attribute(struct partition *partition, struct partition_se
 		return rc;
 	rc = key_rules_set(partition, session->role, &key, value, err);
 	if (rc == 0 && by_admin && key.view.manage_quorum >= QUORUM_MIN &&
-	    !guess_holds(GUESS_TRUSTED_WITHOUT_QUORUM))
+	    !guess_holds(GUESS_TRUSTED_WITHOUT_QUORUM)) {
 		rc = error_raise(err, ERR_QUORUM_FAILED);
+		error_set_hint(
+		    err, "This run assumes that an admin can't change the 'trusted' attribute of a "
+			 "key that has a quorum. Use a key without a quorum.");
+	}
 	if (rc == 0 && value->attribute == ATTR_ID)
 		rc = partition_check_id(partition, session, &key, err);
 	/* Before the session's key is another one, which no transaction undoes. */

@@ -96,7 +96,11 @@ static int check_unguarded(const struct partition *partition, enum quorum_servic
 	if (values[QUORUM_QUORUM] >= QUORUM_MIN || values[service] < QUORUM_MIN ||
 	    values[service] == value || guess_holds(GUESS_UNGUARDED_QUORUM_VALUE))
 		return 0;
-	return error_raise(err, ERR_QUORUM_REQUIRED);
+	error_raise(err, ERR_QUORUM_REQUIRED);
+	error_set_hint(err, "This run assumes that one admin can't change a quorum value of 2 or "
+			    "more. First set a quorum value for the 'quorum' service, and then "
+			    "repeat this change with an approval for that service.");
+	return ERR_QUORUM_REQUIRED;
 }
 
 int partition_quorum_set_value(struct partition *partition, const struct partition_session *session,
