@@ -11,11 +11,24 @@ MOST_STEPS = 40
 # 'localhsm status' prints advice instead of a command if the user must sign a token, or if the operator has a choice.
 REGISTER_ADVICE = "register a signing key again"
 RESTORE_ADVICE = "restore the account by running 'user create' again"
+CHOICE_ADVICE = "find the inconsistent attributes"
 
 
 def can_repair_user(item):
     """Returns False if the user's repair has to wait for another repair."""
     return "command" in item or REGISTER_ADVICE in item["advice"] or RESTORE_ADVICE in item["advice"]
+
+
+def choose_values(session, reference):
+    """Turns off each inconsistent attribute of a key, and removes each inconsistent shared user."""
+    selection = "--filter", f"key-reference={reference}"
+    key, = session.data("key", "list", "--verbose", *selection)["matched_keys"]
+    for user in key["key-info"]["shared-users"]:
+        if user["key-coverage"] == "inconsistent":
+            session.run("key", "unshare", *selection, "--username", user["username"], "--role", USER_ROLE)
+    for name, value in key["attributes"].items():
+        if value == "inconsistent":
+            session.run("key", "set-attribute", *selection, "--name", name, "--value", "false")
 
 
 class Repair:
@@ -89,13 +102,16 @@ class Repair:
                                             "--value", str(value)))
 
     def repair_key(self, login, item):
-        if "command" not in item:
+        if "command" not in item and CHOICE_ADVICE not in item["advice"]:
             self.replace(re.findall(r"hsm-\w+", item["advice"]))
             return
         with self.cluster.login(item["owner"], USER_ROLE) as session:
             if not session:
                 self.as_admin(login, "user", ("user", "change-password", "--username", item["owner"], "--role",
                                               USER_ROLE, "--password", PASSWORD))
+                return
+            if "command" not in item:
+                choose_values(session, item["key-reference"])
                 return
             for step in item["command"].partition(" || ")[0].split(" && "):
                 words = shlex.split(step.removeprefix("cloudhsm-cli "))
