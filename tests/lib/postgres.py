@@ -128,10 +128,24 @@ class Server:
             run([*self.as_owner, program("pg_basebackup"), "--dbname", self.primary, "--pgdata", self.data,
                  "--checkpoint=fast", "--no-sync", "--write-recovery-conf"])
             return
-        run([*self.as_owner, program("initdb"), "--pgdata", self.data, "--username", USER, "--auth=trust", "--no-sync",
-             "--encoding=UTF8", "--locale=C.UTF-8", "--locale-provider=icu", "--icu-locale=en-US"])
+        self.initialize()
         self.set_access("local all all trust", "local replication all trust", "host all all all trust",
                         "host replication all all trust")
+
+    def initialize(self):
+        """Creates the data directory. initdb is slow, so the tests share its result through LOCALHSM_TEST_CACHE."""
+        cache = os.environ.get("LOCALHSM_TEST_CACHE", "")
+        archive = os.path.join(cache, "initdb.tar")
+        if cache and os.access(archive, os.R_OK):
+            with open(archive, "rb") as file:
+                subprocess.run([*self.as_owner, "tar", "--extract"], stdin=file, cwd=self.dir, check=True)
+            return
+        run([*self.as_owner, program("initdb"), "--pgdata", self.data, "--username", USER, "--auth=trust", "--no-sync",
+             "--encoding=UTF8", "--locale=C.UTF-8", "--locale-provider=icu", "--icu-locale=en-US"])
+        if os.access(cache, os.W_OK):
+            draft = f"{archive}.{os.path.basename(self.dir)}"
+            run(["tar", "--create", "--file", draft, "--directory", self.dir, "data"])
+            os.rename(draft, archive)
 
     def set_access(self, *lines):
         """Replaces pg_hba.conf. To apply it to a running server, run `SELECT pg_reload_conf()`."""

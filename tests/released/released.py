@@ -119,6 +119,7 @@ class Archive:
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
+        cls.lab.cache_runbook_bytecode()
         cls.stored = os.path.join(cls.lab.dir, "stored")
         with tarfile.open(os.path.join(HERE, cls.ARCHIVE)) as archive:
             archive.extractall(cls.stored)
