@@ -18,8 +18,9 @@ if missing.length() > 0
 endif
 summary('Tests', 'on')
 
-# Link the many small test programs with gold, which is faster. Installed binaries use the default linker.
-fast_linker = declare_dependency(link_args: cc.get_supported_link_arguments('-fuse-ld=gold'))
+# Link the many small test programs with gold, which is faster than GNU ld. Installed binaries use the default linker.
+fast_linker = declare_dependency(
+  link_args: cc.get_linker_id() == 'ld.bfd' ? cc.get_supported_link_arguments('-fuse-ld=gold') : [])
 
 # Add this to a test's environment to turn off the cache of primes and password hashes (see runner/share-crypto.c), so
 # that the programs compute their own.

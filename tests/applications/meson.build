@@ -124,7 +124,7 @@ if not is_sanitized
       'openssl-server/provider-nginx': [files('openssl-server.sh'), 'provider', 'nginx'],
     }
       test('applications' / name / 'setting-' + setting.split()[0], bash, args: arguments, depends: openssl_tested,
-        env: openssl_env + {'LOCALHSM_TEST_SETTING': setting}, suite: ['applications', 'thorough'], timeout: 180)
+        env: openssl_env + {'LOCALHSM_TEST_SETTING': setting}, suite: ['applications', 'exhaustive'], timeout: 180)
     endforeach
   endforeach
 endif

@@ -10,7 +10,7 @@ feature_tests = {
   'audit/questions': [],
   'check/command': [],
   'check/rules': ['long'],
-  'check/walk': ['long'],
+  'check/walk': ['long', 'exhaustive'],
   'check/worlds': ['long'],
   'cluster/faults': [],
   'cluster/ipv6': [],
@@ -73,7 +73,7 @@ feature_tests = {
   'quorum/approval_expiry': [],
   'quorum/approve': ['thorough'],
   'quorum/bad_approvals': ['long'],
-  'quorum/single_admin_walk': ['long'],
+  'quorum/single_admin_walk': ['long', 'exhaustive'],
   'rehearsal/guesses': ['long'],
   'rehearsal/journal': [],
   'rehearsal/report': ['long'],
@@ -90,7 +90,7 @@ feature_tests = {
   'status/command': [],
   'status/screens': ['thorough'],
   'strict/copies': ['thorough'],
-  'strict/walk': ['long'],
+  'strict/walk': ['long', 'exhaustive'],
   'twin/command': ['long'],
   'twin/facts': ['thorough'],
   'twin/saved_lists': ['long'],
@@ -108,22 +108,29 @@ feature_tests += is_sanitized ? {} : {'apply/known_keys': []}
 unsanitized += [[foreign_host, ['features/drill/applications', 'features/drill/service',
   'features/drill/supervision']]]
 feature_tests += is_sanitized ? {} : {'drill/applications': [], 'drill/service': [], 'drill/supervision': ['thorough']}
-unsanitized += [['its trials would take too long', ['features/drill/mutation', 'features/migration/runbook_drill',
-  'features/migration/runbook_drill/exhaustive']]]
+unsanitized += [['its trials would take too long', ['features/drill/mutation', 'features/drill/mutation/exhaustive',
+  'features/migration/runbook_drill', 'features/migration/runbook_drill/exhaustive']]]
 feature_tests += is_sanitized ? {} : {'drill/mutation': ['long'], 'migration/runbook_drill': ['long']}
 
 # In these files, the cases that are marked with @lab.exhaustive form a second test, in the 'exhaustive' suite.
 partly_exhaustive = [
+  'drill/mutation',
   'migration/awkward_hosts',
+  'migration/collect',
   'migration/kms_run',
   'migration/runbook_drill',
   'migration/runbook_faults',
   'migration/runbook_guards',
+  'migration/runbook_options',
   'migration/runbook_overrides',
   'migration/runbook_preflight',
+  'migration/runbook_rules',
   'migration/runbook_safety',
   'migration/runbook_terms',
+  'parity/level_2',
+  'parity/probe',
   'plan/truth',
+  'rehearsal/guesses',
   'verify/verdicts',
 ]
 

@@ -499,7 +499,7 @@ class LabTest(unittest.TestCase):
 
 
 def exhaustive(method):
-    """Marks a test case for the suite 'exhaustive'. List its file in 'partly_exhaustive' in features/meson.build."""
+    """Marks a test case for the suite 'exhaustive'. See "Exhaustive tests" in tests/README.md."""
     method.is_exhaustive = True
     return method
 

@@ -1,5 +1,5 @@
 # These tests cover estates that are shared through PostgreSQL. Each test starts its own database servers,
-# and only `scripts/test postgres` runs them. Put each new test in the suite 'postgres'.
+# so the default tests omit them. Put each new test in the suite 'postgres'.
 
 test('postgres/server', python, args: files('server.py'), env: base_env, depends: programs, suite: 'postgres',
   timeout: 120)
@@ -17,8 +17,8 @@ if has_java
 endif
 foreach name : ['absent_hosts', 'broken_changes', 'four_hosts', 'libraries', 'refusals', 'surroundings']
   test('postgres' / name, python, args: files(name + '.py'), env: failures_env,
-    depends: [openssl_tested, has_java ? jce : []], suite: 'postgres', priority: name == 'four_hosts' ? 10 : 5,
-    timeout: 600)
+    depends: [openssl_tested, has_java ? jce : []], suite: ['postgres', name == 'four_hosts' ? 'exhaustive' : []],
+    priority: name == 'four_hosts' ? 10 : 5, timeout: 600)
 endforeach
 test('postgres/statements', python, args: files('statements.py'), env: base_env, depends: programs, suite: 'postgres',
   timeout: 120)

@@ -2,7 +2,7 @@
 
 usage: over.py server COMMAND...     Runs the command with one database server that all of its tests share.
        over.py test COMMAND...       Runs one test in its own database, as `meson test --setup postgres` does.
-       over.py names BUILD           Prints the names of the tests that existing.txt selects.
+       over.py names BUILD WORD...   Prints the names of the tests that have one of these keywords in existing.txt.
        over.py left-out BUILD        Prints a line in Meson's testlog.json format for each test that can't run.
 """
 
@@ -70,8 +70,8 @@ def table(build):
                 yield from ((name, when, reason) for name in fnmatch.filter(names, pattern))
 
 
-def print_names(build):
-    wanted = {"always", "full"} if os.environ.get("LOCALHSM_TEST_FULL_SIZE") else {"always"}
+def print_names(build, *keywords):
+    wanted = {*keywords, "extra", "full"} if os.environ.get("LOCALHSM_TEST_FULL_SIZE") else keywords
     print(*sorted({name for name, when, _ in table(build) if when in wanted}))
 
 

@@ -1,5 +1,6 @@
 # Tests estates that earlier releases created. faketime sets the programs' clock back to the release date.
-unsanitized += [[beside_faketime, ['released/released', 'released/released/further', 'released/shared']]]
+unsanitized += [[beside_faketime, ['released/released', 'released/released/further', 'released/shared',
+  'released/shared/exhaustive']]]
 if is_sanitized
   subdir_done()
 endif
@@ -22,6 +23,8 @@ endforeach
 if not has_postgres
   subdir_done()
 endif
-test('released/shared', python, args: files('shared.py'),
-  depends: [programs, pkcs11_module, openssl_libraries, has_java ? jce : []],
-  env: released_env, suite: 'postgres', timeout: 900, priority: 5)
+foreach name, option : {'released/shared': '--no-exhaustive', 'released/shared/exhaustive': '--exhaustive'}
+  test(name, python, args: [files('shared.py'), option],
+    depends: [programs, pkcs11_module, openssl_libraries, has_java ? jce : []],
+    env: released_env, suite: ['postgres', option == '--exhaustive' ? 'exhaustive' : []], timeout: 900, priority: 5)
+endforeach

@@ -70,7 +70,10 @@ class Shared(released.Archive):
 
 
 class Dumped(Shared):
-    """Tests an archive that also contains a PostgreSQL dump of each estate."""
+    """Tests an archive that also contains a PostgreSQL dump of each estate.
+
+    The dumps already open every estate on PostgreSQL, so the cases that move the estates there are exhaustive.
+    """
 
     # The SLOW estates whose migrations are always finished from their dumps.
     FINISH = ()
@@ -87,6 +90,14 @@ class Dumped(Shared):
         self.assertFalse(os.path.exists(estate.database()))
         self.check_rows(estate, name)
         return estate
+
+    @lab.exhaustive
+    def test_files_answer_as_they_did(self):
+        super().test_files_answer_as_they_did()
+
+    @lab.exhaustive
+    def test_unshared_estates_produce_the_recorded_output(self):
+        super().test_unshared_estates_produce_the_recorded_output()
 
     def test_dumps_produce_the_recorded_output(self):
         self.server.sql("CREATE ROLE lab LOGIN")

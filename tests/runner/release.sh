@@ -11,7 +11,7 @@ release_records=$builds/release
 random_tests='applications/walk unit/estate/walk features/key/random_walk features/compare/walk features/compare/quoting
 	features/quorum/single_admin_walk features/strict/walk features/migration/runbook_walk features/migration/copies
 	features/check/walk robust/interrupted_commands table/misplaced_passwords applications/pkcs11-logs
-	applications/kills'
+	applications/kills unit/client/copy-walk'
 fuzz_seconds=300
 
 # Prints $LOCALHSM_TEST_SEED if it is set, and otherwise a seed that differs from run to run.
@@ -27,7 +27,13 @@ check_with() (
 )
 
 run_exhaustive() {
-	build_gcc && check gcc --suite exhaustive
+	build_gcc || return
+	check gcc --suite exhaustive || true
+
+	names=$(over names "$builds/gcc" extra) || record_failure "$part" || return
+	# The variable is a list of test names, so it must be split.
+	# shellcheck disable=SC2086
+	check_shared gcc $names
 }
 
 run_analyze() {
@@ -46,7 +52,8 @@ run_seeds() (
 	check_with LOCALHSM_TEST_ROUNDS=100 features/verify/verdicts/exhaustive || true
 	check_with LOCALHSM_TEST_ROUNDS=200 features/check/worlds || true
 	check_with LOCALHSM_TEST_ROUNDS=500 features/migration/interference || true
-	check_with LOCALHSM_TEST_FULL_SIZE=1 features/drill/mutation
+	check_with LOCALHSM_TEST_FULL_SIZE=1 features/drill/mutation || true
+	check_with LOCALHSM_TEST_FULL_SIZE=1 features/drill/mutation/exhaustive
 )
 
 # Tests a build that doesn't link the cache in tests/runner/share-crypto.c. Release builds don't link it either.

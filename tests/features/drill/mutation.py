@@ -24,7 +24,7 @@ from lab import ADMIN, ALICE, PASSWORD
 HERE = pathlib.Path(__file__).resolve().parent
 EXAMPLES = HERE.parents[2] / "scripts" / "drill-examples"
 IS_FULL_SIZE = bool(os.environ.get("LOCALHSM_TEST_FULL_SIZE"))
-IN_CI = {
+DEFAULT_CASES = {
     "root-key.sh": ("safe", "refusing to run twice by grep"),
     "admin-password.sh": ("safe", "a new one in each run"),
     "hsms.sh": ("safe", "counting only active HSMs"),
@@ -34,6 +34,8 @@ IN_CI = {
     "token-key.py": ("a failed search finds nothing",),
     "service.py": ("safe", "no new login", "an ignored return code"),
 }
+# The cases of the other scripts are in the suite 'exhaustive'.
+SCRIPT_IN_CI = "root-key.sh"
 DONE, UNFINISHED, HARMED = "done", "unfinished", "harmed"
 
 
@@ -221,8 +223,9 @@ class MutationTest(signing.SharedLab):
 
 
 def add_test(script, name, check):
-    if IS_FULL_SIZE or name in IN_CI.get(script, ()):
-        setattr(MutationTest, "_".join(["test", *script.partition(".")[0].split("-"), *name.split()]), check)
+    if IS_FULL_SIZE or name in DEFAULT_CASES.get(script, ()):
+        setattr(MutationTest, "_".join(["test", *script.partition(".")[0].split("-"), *name.split()]),
+                check if script == SCRIPT_IN_CI else lab.exhaustive(check))
 
 
 for path, edits in EDITS.items():

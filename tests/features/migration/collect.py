@@ -162,6 +162,7 @@ class CollectTest(Case):
         self.assertGap(self.collect("new", ALICE), "bob: no credentials", "new")
         self.assertEqual(len(self.keys("new")["matched_keys"]), 2)
 
+    @lab.exhaustive
     def test_complete_admin_key_list_makes_up_for_missing_credentials(self):
         self.estate.make_users("carol")
         self.estate.ask(*"key generate-asymmetric-pair ec --curve secp256r1 --public-label pub --private-label priv"
@@ -229,6 +230,7 @@ class CollectTest(Case):
         self.assertWhole(result)
         self.assertIn("might try it again and lock user kmsuser", result.stderr)
 
+    @lab.exhaustive
     def test_two_regions(self):
         other = self.estate.up("other", "--region", "eu-west-1")["cluster-id"]
         self.estate.make_users("alice", "bob", cluster=other)
@@ -259,6 +261,7 @@ class CollectTest(Case):
         self.assertWhole(self.collect(f"--cluster-id {self.cluster} lists"))
         self.assertEqual([(each["keys"], each["complete"]) for each in self.twin()["clusters"]], [(3, True)])
 
+    @lab.exhaustive
     def test_cluster_collected_without_an_id_is_identified_among_others(self):
         address = self.estate.config()["clusters"][0]["cluster"]["servers"][0]["hostname"]
         ca = shutil.copy(self.estate.config()["clusters"][0]["cluster"]["hsm_ca_file"], self.estate.work)
@@ -275,6 +278,7 @@ class CollectTest(Case):
             self.assertEqual("source/cluster/ is not named after a cluster ID" in str(twin["differences"]), is_presumed)
             self.estate.write("run/source/cluster/origin.json", '{"collect-origin": {}}')
 
+    @lab.exhaustive
     def test_kms_keys(self):
         def create(*words):
             return self.estate.lab_command("kms", "create-key", "--region", "eu-west-1", *words).answer["KeyMetadata"]
@@ -311,6 +315,7 @@ class CollectTest(Case):
         self.assertEqual(self.load("lists/kms-keys.json")["kms-keys"], saved)
         self.assertGap(self.collect(), "kms-keys.json: some KMS keys could not")
 
+    @lab.exhaustive
     def test_collect_and_twin_accept_the_same_credentials_files(self):
         both = "# ours\r\n\r\n  " + ALICE.replace(" ", " \t") + ALICE.replace("alice", "ALICE") + BOB.rstrip()
         for text, is_taken in ((both.encode("utf-8-sig"), True), (both.encode("utf-16"), True),
@@ -392,6 +397,7 @@ class CollectTest(Case):
         for encoding in ("utf-8-sig", "utf-16"):
             self.assertWhole(self.collect(people=text.encode(encoding)))
 
+    @lab.exhaustive
     def test_malformed_credentials_are_rejected_before_any_login(self):
         self.wrap("cloudhsm-cli", NOTE_LOGINS)
         for line in (PASSWORD, "crypto-user alice:another", "crypto-user bob:", (BOB + ADMIN).replace("\n", "\r")):
@@ -421,6 +427,7 @@ class CollectTest(Case):
         self.assertGap(result, "bob: the 'key list' command failed: the error message is hidden", "new")
         self.assertNotIn(PASSWORD, result.stderr + "".join(self.files("new").values()))
 
+    @lab.exhaustive
     def test_mask_hides_user_names_labels_and_tags(self):
         self.estate.lab_command("cloudhsmv2", "tag-resource", "--resource-id", self.cluster,
                                 "--tag-list", "Key=payroll,Value=alice")
@@ -488,6 +495,7 @@ class MfaTest(Case):
     def setUp(self):
         self.estate.shell("rm -rf bin lists logins")
 
+    @lab.exhaustive
     def test_login_with_mfa_does_not_leak_the_password(self):
         self.wrap("cloudhsm-cli", 'echo "$*" >>logins')
         self.wrap("openssl", 'echo "$*" >>logins; cat tmp/*/session/* >>logins; env >>logins')
@@ -498,10 +506,12 @@ class MfaTest(Case):
         self.assertNotIn("$x", result.stderr + self.estate.read("logins").decode(errors="replace"))
         self.assertEqual(os.listdir(self.estate.path("tmp")), [])
 
+    @lab.exhaustive
     def test_key_for_mfa_is_found_under_another_cluster_id(self):
         self.estate.shell("mkdir -p old/cluster-aaaaaaaaaaa && cp alice.key old/cluster-aaaaaaaaaaa/alice.pem")
         self.assertWhole(self.collect("--signing-keys old lists", self.ALICE + BOB, shell="bash"))
 
+    @lab.exhaustive
     def test_failed_mfa_logins_are_reported(self):
         self.estate.shell("mkdir -p wrong broken && cp bob.key wrong/alice.pem && cp bob.pub broken/alice.pem")
         for words, gap in (("", "directory has no private key"), ("--signing-keys broken", "openssl cannot sign"),

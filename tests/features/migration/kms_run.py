@@ -73,6 +73,7 @@ class KmsKeyTest(SmallEstate):
         self.verify(self.migrate(status=1), status=1)
         self.assertEqual((self.count_calls("import-key-material"), self.describe(arn)["ValidTo"]), (1, valid_to))
 
+    @lab.exhaustive
     def test_the_key_policy_is_checked_and_applied(self):
         self.estate.write("policy.json", "{}")
         self.assertIn("no 'Statement'", self.migrate("--key-policy", "policy.json", status=1).stderr)

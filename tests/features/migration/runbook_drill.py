@@ -112,6 +112,7 @@ class DrillTest(RunbookTest):
         self.make_plan("--to", "kms")
         self.drill_chosen("CreateKey:1:lost-answer", "ListKeys:1:throttled", "guess:KMS_CONSISTENCY")
 
+    @lab.exhaustive
     def test_empty_kms_key_is_reported_if_rsa_keys_cannot_be_trusted(self):
         self.make_source(wrap_with_trusted=True)
         self.make_plan("--to", "kms", "--filter", "attr.label=data")

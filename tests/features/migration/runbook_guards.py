@@ -78,6 +78,7 @@ class GuardTest(SmallEstate):
         self.assertIn("connected to the localhsm simulator", self.start("--real").stderr)
         self.assertEqual(self.keys(self.other), {})
 
+    @lab.exhaustive
     def test_real_run_with_stubs_for_the_aws_programs(self):
         self.make_plan("--to", "cluster", "--region", "us-west-2")
         self.disguise(hsms=2)
@@ -160,6 +161,7 @@ class AwsCliTest(SmallEstate):
         self.make_plan("--to", "cluster", "--region", "us-west-2")
         self.migrate_with_aws_cli()
 
+    @lab.exhaustive
     def test_kms(self):
         self.make_plan("--to", "kms", "--filter", "attr.label=mac")
         self.migrate_with_aws_cli()

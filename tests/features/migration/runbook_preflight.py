@@ -155,6 +155,7 @@ class DriftTest(SmallEstate):
 
 
 class InPlaceTest(RunbookTest):
+    @lab.exhaustive
     def test_unselected_keys_are_checked_and_a_resumed_run_uses_the_plan(self):
         inventory = Inventory(random.Random(7), users=2)
         inventory.add("data")
@@ -236,6 +237,7 @@ class InPlaceTest(RunbookTest):
 
 
 class NewClusterTest(RunbookTest):
+    @lab.exhaustive
     def test_new_cluster_matches_the_plan_if_the_client_has_no_cluster_id(self):
         inventory = Inventory(random.Random(8), 1, "hsm2m.medium")
         inventory.add("data")

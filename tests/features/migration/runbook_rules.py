@@ -83,6 +83,7 @@ class CloneTest(Case):
         self.follow_advice(output)
         self.assertMigrated()
 
+    @lab.exhaustive
     def test_the_wait_ends_if_the_new_hsm_or_backup_is_lost(self):
         self.estate.lab_command("set", "lag", "realistic")
         self.estate.write("tamper.sh", f"""localhsm clock advance --by 30m
@@ -150,6 +151,7 @@ class CloneTest(Case):
                                                "AFTER": 'kill "$RUNBOOK"'})
         self.assertIn("The source has only 1 active HSM, but needs 2.", output.stdout)
 
+    @lab.exhaustive
     def test_a_wrong_ca_certificate_stops_the_run_before_anything_is_billed(self):
         self.estate.shell("openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=ca -keyout ca.key -out ca.crt "
                           "-addext keyUsage=digitalSignature 2>&1")
@@ -176,6 +178,7 @@ class NewClusterTest(Case):
         self.follow_advice(output)
         self.assertMigrated()
 
+    @lab.exhaustive
     def test_the_identity_certificates_are_saved(self):
         self.kill_at("initialize-cluster", "KILL_BEFORE")
         cluster, = self.aws("cloudhsmv2", "describe-clusters", "--filters", "states=UNINITIALIZED")["Clusters"]
@@ -183,6 +186,7 @@ class NewClusterTest(Case):
         self.assertEqual({path.stem: path.read_text() for path in self.book.glob("identity-rehearsal/*")},
                          {f"{cluster['ClusterId']}_{name}": text for name, text in cluster["Certificates"].items()})
 
+    @lab.exhaustive
     def test_a_new_plan_migrates_new_keys_and_repairs_only_what_is_named(self):
         self.migrate()
         cluster = self.new_cluster()
@@ -201,6 +205,7 @@ class NewClusterTest(Case):
 
 
 class FinalCheckTest(Case):
+    @lab.exhaustive
     def test_a_trust_anchor_that_is_added_during_the_run_fails_it(self):
         other = self.add_cluster()
         self.estate.shell("for name in old new; do openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=$name "
@@ -240,6 +245,7 @@ class FinalCheckTest(Case):
         self.migrate(status=1)
         self.assertEqual(self.count_calls("--username officer") + self.count_calls("# as officer"), 0)
 
+    @lab.exhaustive
     def test_each_unverified_key_is_named(self):
         self.estate.ask("key", "generate-symmetric", "generic-secret", "--key-length-bytes", "32", "--label", "mac",
                         as_user=login("user0"))
@@ -258,6 +264,7 @@ class ErrorTest(Case):
         self.assertIn("can't reach the source", errors)
         self.assertNotIn("no longer exists", errors)
 
+    @lab.exhaustive
     def test_messages_show_the_name_of_a_cluster(self):
         self.estate.lab_command("cloudhsmv2", "tag-resource", "--region", REGION, "--resource-id", SOURCE,
                                 "--tag-list", "Key=Name,Value=blue")

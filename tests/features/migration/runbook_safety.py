@@ -19,6 +19,7 @@ from runbook_case import ODD_LABELS, REGION, SOURCE, Inventory, RunbookTest, Sma
 
 
 class PasswordTest(SmallEstate):
+    @lab.exhaustive
     def test_no_password_in_arguments_or_files(self):
         self.plan_to_other("guarded")
         new = "it's \"a\" $ecret\\Zq7-"
@@ -33,6 +34,7 @@ class PasswordTest(SmallEstate):
                         as_user={**login("user0"), "CLOUDHSM_PIN": f"user0:{new}"})
         self.assertRegex(self.estate.read("trace").decode(), r"write\(\d+<pipe:.*Zq7-")
 
+    @lab.exhaustive
     def test_a_wrong_password_is_tried_once_and_a_later_run_finishes(self):
         self.plan_to_other()
         for options, password, tries in ((["--single-commands", "--preflight"], "Wr0ng-pass", 1),
@@ -66,12 +68,14 @@ class PasswordTest(SmallEstate):
         self.assertIn("officer on the destination: The login failed", result.stdout)
         self.assertIn("user officer couldn't log in", str(self.verify(result, status=1)["findings"]))
 
+    @lab.exhaustive
     def test_malformed_credentials_line_stops_the_run_and_is_not_printed(self):
         self.plan_to_other()
         result = self.migrate(status=1, credentials=self.credentials + "user9 Zq7-\n")
         self.assertIn("line 5", result.stderr)
         self.assertNotIn("Zq7-", result.stderr)
 
+    @lab.exhaustive
     def test_an_admin_checks_a_clone_for_owners_without_credentials(self):
         self.make_plan("--to", "cluster", "--region", "us-west-2")
         result = self.migrate(status=1, credentials=f"admin admin:{PASSWORD}\ncrypto-user user0:{PASSWORD}\n")
@@ -117,6 +121,7 @@ class ResumeTest(SmallEstate):
         self.assertMigrated(own)
         self.assertLessEqual(own.items(), self.keys(self.other).items())
 
+    @lab.exhaustive
     def test_run_recovers_from_lost_responses_and_throttling(self):
         self.plan_to_other("data")
         self.estate.lab_command("fault", "set", "--kind", "lost-answer", "--requests", "2")
@@ -204,6 +209,7 @@ class ResumeTest(SmallEstate):
         self.migrate()
         self.assertMigrated()
 
+    @lab.exhaustive
     def test_only_the_scripts_own_hsm_is_removed(self):
         self.make_plan("--to", "cluster", "--region", "us-west-2")
         self.estate.lab_command("set", "quota-hsms", "--number", "9")
@@ -278,6 +284,7 @@ class KeyPairTest(RunbookTest):
 
 
 class ApprovalTest(SmallEstate):
+    @lab.exhaustive
     def test_run_waits_for_approvals_and_blocks_concurrent_runs(self):
         self.plan_to_other("guarded")
         os.mkdir(self.estate.path("none"))
@@ -319,6 +326,7 @@ class ApprovalTest(SmallEstate):
 
 
 class ProtectedTest(RunbookTest):
+    @lab.exhaustive
     def test_migration_with_mfa_and_an_admin_quorum(self):
         inventory = Inventory(random.Random(4), 1, "hsm2m.medium")
         inventory.users.append({**lists.user("officer", "admin"), "quorum": inventory.users[1]["quorum"]})

@@ -73,6 +73,7 @@ class Case(RunbookTest):
 
 
 class ClusterTest(Case):
+    @lab.exhaustive
     def test_an_approval_allows_only_its_page_in_this_run_and_later_ones(self):
         self.plan_to_other(*SHARED_KEY)
         preflight = self.migrate("--preflight")
@@ -154,6 +155,7 @@ class ClusterTest(Case):
         self.migrate("--adopt", "user:user1", status=1)  # The rejected password still makes the run incomplete.
         self.assertEqual([row["result"] for row in self.rows().values()], ["moved"])
 
+    @lab.exhaustive
     def test_exports_stop_if_no_key_can_be_unwrapped_and_labels_are_read_once(self):
         self.plan_to_other("--filter", "attr.label=same")
         delete = (f"CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=user0:{PASSWORD} cloudhsm-cli key delete --cluster-id "
@@ -258,6 +260,7 @@ class KmsTest(Case):
         self.estate.write("policy.json", policy("444455556666"))
         self.assertIn("with another key policy", self.migrate("--key-policy", "policy.json", status=1).stderr)
 
+    @lab.exhaustive
     def test_nothing_is_imported_under_a_replaced_policy(self):
         self.estate.write("wide.json", policy("444455556666"))
         replace = (f"localhsm kms put-key-policy --region {REGION} --policy-name default --policy file://wide.json "
@@ -269,11 +272,13 @@ class KmsTest(Case):
         self.assertEqual((self.count_calls("key wrap"), self.state()), (0, "PendingImport"))
         self.follow_advice(result)
 
+    @lab.exhaustive
     def test_a_role_that_cannot_read_policies_gets_a_warning(self):
         self.assertIn("kms:GetKeyPolicy", self.plan["optional-iam-actions"])
         self.deny("get-key-policy")
         self.assertIn("Warning: The runbook isn't allowed to call kms:GetKeyPolicy", self.migrate().stdout)
 
+    @lab.exhaustive
     def test_repeated_failures_stop_only_similar_keys(self):
         self.make_plan("--to", "kms")
         self.deny("import-key-material")

@@ -140,6 +140,7 @@ class Guards(Case):
         self.assertEqual(result.status, status, str(result))
         return result
 
+    @lab.exhaustive
     def test_level_2_rejects_a_cluster_that_is_in_use(self):
         anchor = ("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=a -keyout k -out c; "
                   "admin cluster mtls register-trust-anchor --path c")
@@ -197,6 +198,7 @@ class Guards(Case):
         self.assertGuarded("cannot log in")
         self.assertEqual(self.estate.read("logins"), b"\n")
 
+    @lab.exhaustive
     def test_unreadable_safety_check_output_stops_the_probe(self):
         commands = ("cluster hsm-info", "user list", "quorum token-sign", "cluster mtls", "key list")
         spoilers = ("""echo '{"error_code": 0, "data": {}}'""", "echo", 'cloudhsm-cli "$@" | head -n -2',
@@ -292,6 +294,7 @@ class Recording(Case):
                          ([], 0, 0))
         self.assertNothingLeft()
 
+    @lab.exhaustive
     def test_probe_cleans_up_after_a_client_that_hangs_and_fails(self):
         self.begin()
         self.wrap("""case $* in *'--label lhprobe-kek '*) echo '{"error_code": 1, "data": "No"}'; exit 0; esac
@@ -324,6 +327,7 @@ class CleanUp(Case):
             lines = process.stdout.readlines()
             return process.wait(), lines[-1:]
 
+    @lab.exhaustive
     def test_clean_removes_leftovers_after_sigkill(self):
         steps = ["second-factor-a"]  # By this step, the probe has created every type of test resource.
         if IS_FULL_SIZE:

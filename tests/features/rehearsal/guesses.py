@@ -417,6 +417,7 @@ class Guesses(LabTest):
         self.assertEqual({*TRIGGERS}, {name for name, guess in GUESSES.items() if guess.is_recorded or guess.other})
         self.assertEqual({*OTHER_ANSWERS}, {name for name, guess in GUESSES.items() if guess.other})
 
+    @lab.exhaustive
     def test_each_trigger_records_its_guess_and_shows_the_alternative(self):
         for name, (recipe, near_miss, trigger) in TRIGGERS.items():
             with self.subTest(name):
