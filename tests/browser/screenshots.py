@@ -42,8 +42,9 @@ def grow_full(estate, keys):
 def write_rehearsal_report(estate):
     """Rehearses the migration of docs/migrating.md, and returns the path of its HTML report."""
     estate.lab_command("apply", os.path.join(ROOT, "share", "migration.example.json"))
+    estate.lab_command("up", "--name", "green", "--mode", "NON_FIPS", "--admin-password", "Passw0rd!")
     estate.lab_command("set", "journal", "on")
-    estate.lab_command("plan", "--to", "cluster", "--mode", "NON_FIPS", "--runbook", "runbook")
+    estate.lab_command("plan", "production", "green", "--runbook", "runbook")
     estate.write("people", "admin admin:Passw0rd!\ncrypto-user alice:Passw0rd!\n")
     estate.run("localhsm", "run", "--", "bash", "runbook/migrate.sh", "--rehearsal", "--credentials", "people",
                check=True, timeout=600)
