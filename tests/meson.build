@@ -103,7 +103,7 @@ test('runbooks/key-ceremony', bash, args: tests / 'runbooks' / 'key-ceremony.sh'
 foreach name : ['quorum', 'mfa']
   foreach hsms : ['1', '3']
     test('runbooks' / name / hsms, bash, args: [tests / 'runbooks' / name + '.sh', hsms],
-      depends: tested, env: test_env, suite: ['runbooks', 'long', 'thorough'], timeout: 120)
+      depends: tested, env: test_env, suite: ['runbooks', 'long', hsms == '1' ? 'exhaustive' : 'thorough'], timeout: 120)
   endforeach
 endforeach
 

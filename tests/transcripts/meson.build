@@ -17,4 +17,4 @@ endforeach
 
 # The tests above run most cases in an interactive session. This test reruns them as separate commands.
 test('transcripts/run/second-modes', python, args: [files('run.py'), '--second-modes', transcript_folders],
-  depends: tested, env: test_env, suite: ['transcripts', 'long', 'thorough'], timeout: 600, priority: 10)
+  depends: tested, env: test_env, suite: ['transcripts', 'long', 'exhaustive'], timeout: 600, priority: 10)

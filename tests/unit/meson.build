@@ -52,7 +52,7 @@ foreach folder, stems : unit_tests
       # Use a long timeout, because sanitizer builds are slow on a busy machine. It still catches hangs.
       env: {'CK_DEFAULT_TIMEOUT': '60'} + (folder == 'crypto' ? own_crypto : {}),
       # The test unit/crypto/memory is slow because it makes each memory allocation fail in turn.
-      suite: name == 'crypto-memory' ? ['unit', 'long', 'thorough'] : ['unit'],
+      suite: name == 'crypto-memory' ? ['unit', 'long', 'exhaustive'] : ['unit'],
       timeout: 120)
   endforeach
 endforeach
