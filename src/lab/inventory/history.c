@@ -193,7 +193,10 @@ static int read_user_history(struct inventory *cluster, struct error *err)
 	return rc;
 }
 
-/* Applies the rule by which key synchronization tells a user from a namesake. */
+/*
+ * Sets user->has_namesake if the HSMs have different accounts with this username. Key
+ * synchronization uses the same test, and copies no keys between such accounts.
+ */
 static int find_namesake(const struct inventory *cluster, struct change_log *log,
     struct inventory_user *user, struct error *err)
 {

@@ -34,7 +34,7 @@ DEFAULT_CASES = {
     "token-key.py": ("a failed search finds nothing",),
     "service.py": ("safe", "no new login", "an ignored return code"),
 }
-# The cases of the other scripts are in the suite 'exhaustive'.
+# .ci/run tests only the script named here. The cases for every other script are in the suite 'exhaustive'.
 SCRIPT_IN_CI = "root-key.sh"
 DONE, UNFINISHED, HARMED = "done", "unfinished", "harmed"
 

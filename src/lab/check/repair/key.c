@@ -132,7 +132,10 @@ static const char *find_missing_user(
 	return NULL;
 }
 
-/* Returns the name of the first of the key's users who has a namesake, or NULL. */
+/*
+ * Looks for an owner or shared user of the key who was deleted and created again, while an HSM kept
+ * the deleted account. Returns the first such username, or NULL.
+ */
 static const char *find_reused_name(const struct inventory *cluster, const struct key_record *key)
 {
 	for (size_t i = 0; i <= key->n_sharees; i++) {
