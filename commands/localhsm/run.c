@@ -66,12 +66,15 @@ static const struct option_choice guesses[] = {
 #include "base/guesses.def"
 };
 
-enum threshold { FAIL_NEVER, FAIL_ON_WARNING };
+enum threshold { FAIL_NEVER, FAIL_ON_WARNING, FAIL_ON_ANY };
 
 static const struct option_choice thresholds[] = {
     [FAIL_NEVER] = {.value = "never", .help = "Warnings don't change the exit status"},
     [FAIL_ON_WARNING] = {.value = "warning",
 	.help = "Exit with status 1 if the command succeeds but causes a warning"},
+    [FAIL_ON_ANY] = {.value = "any",
+	.help = "Exit with status 1 if the command succeeds but causes an error or a warning. Use "
+		"this value only for a command that expects no error"},
 };
 
 static const struct option_choice risks[] = {
@@ -130,7 +133,8 @@ static const struct option_spec options[] = {
 	CHOICES(thresholds),
 	.metavar = "SEVERITY",
 	.default_text = "never",
-	.help = "Whether a warning about a production risk makes 'localhsm run' fail"},
+	.help = "Whether a production warning, or an error that the command ignored, makes "
+		"'localhsm run' fail"},
     [OPT_NO_WARN] = {.name = "no-warn",
 	.type = OPTION_LIST,
 	.flags = OPTION_REPEATS,
@@ -470,8 +474,10 @@ static void check_waits(const struct run *run, struct run_summary *summary)
 /* Prints the diagnostics, and applies --fail-on to the exit status. */
 static void summarize(struct run *run)
 {
+	const int threshold = args_choice(run->args, OPT_FAIL_ON);
 	struct run_summary summary = {.has_failed = run->child.status != 0,
-	    .fails_on_warning = args_choice(run->args, OPT_FAIL_ON) == FAIL_ON_WARNING,
+	    .fails_on_warning = threshold == FAIL_ON_WARNING || threshold == FAIL_ON_ANY,
+	    .fails_on_error = threshold == FAIL_ON_ANY,
 	    .print = print_line,
 	    .context = run->context};
 	struct error failure = ERROR_INIT;
@@ -495,7 +501,7 @@ static void summarize(struct run *run)
 		return;
 	if (rc != 0) {
 		run->child.status = STATUS_RUN_FAILED;
-	} else if (summary.n_warnings > 0) {
+	} else if (summary.n_warnings > 0 || summary.has_fatal_errors) {
 		run->child.status = EXIT_FAILURE;
 	} else if (summary.is_truncated) {
 		context_say(run->context, "localhsm run",
@@ -568,7 +574,14 @@ const struct command command_run = {
 	"and --apply, the snapshot is loaded first.\n\n"
 	"Signals are forwarded to the command, and 'localhsm run' exits with the command's exit "
 	"status. The status is 125 if 'localhsm run' itself fails, 126 if the command can't be "
-	"executed, and 127 if the command is not found.",
+	"executed, and 127 if the command is not found.\n\n"
+	"An interactive session exits with status 0 even if its commands fail. To detect such "
+	"failures, specify --fail-on any. If the command succeeds, but the simulator returned an "
+	"error or raised a warning, 'localhsm run' then prints the summary and exits with status "
+	"1. Usage errors, lines that a session couldn't read, and errors that were retried "
+	"successfully all count. Notes about successful calls don't count. The value 'any' suits "
+	"only a command that expects no error, because scripts that retry and many PKCS #11 "
+	"programs cause errors on purpose.",
     .details =
 	"--crypto-user creates an active hsm2m.medium cluster with two HSMs. If you specify "
 	"exactly one crypto user, CLOUDHSM_ROLE and CLOUDHSM_PIN are set to that user's "
@@ -601,8 +614,8 @@ const struct command command_run = {
 	"option values of commands that take no secret, and replaces possible passwords with "
 	"'...'. It also lists the operations that are still in progress, and the contents of the "
 	"snapshot that had expired when it was loaded.\n\n"
-	"If the command succeeds, the summary shows only three kinds of mistake, which never "
-	"change the exit status: a command that would be invalid on any cluster, a command that "
+	"If the command succeeds, the summary by default shows only three kinds of mistake, and "
+	"the status stays 0: a command that would be invalid on any cluster, a command that "
 	"failed because its session's login had failed, and a quorum token that was generated "
 	"outside a session. With --strict but without --lag, 'localhsm run' also says if an "
 	"asynchronous operation finished at once, because the command's waits were then not "

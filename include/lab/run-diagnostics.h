@@ -33,6 +33,7 @@ struct run_summary {
 	/* If false, only the errors and notes that are mistakes are shown. Tests cause the rest. */
 	bool has_failed;
 	bool fails_on_warning; /* If true, suppressed warnings are mentioned. */
+	bool fails_on_error;   /* If true, every error is shown, even if the command succeeded. */
 	bool is_turned_off[RISK_COUNT];
 	struct bytes pending; /* One line for each operation that is still in progress. */
 	const char *expired;  /* One line for each expired item of the snapshot, or NULL. */
@@ -42,6 +43,8 @@ struct run_summary {
 	void *context;
 	size_t n_warnings; /* Output: the number of distinct warnings. */
 	bool is_truncated; /* Output: true if some diagnostics couldn't be recorded. */
+	/* Output: true if 'fails_on_error' is set and the simulator returned an error. */
+	bool has_fatal_errors;
 };
 
 /*

@@ -210,6 +210,7 @@ static void add_diagnostic(struct summary *summary, const struct diagnostic *dia
 		group->first.request = diagnostic->request;
 		group->n_repeats = 0;
 	}
+	group->first.is_mistake |= diagnostic->is_mistake;
 	group->count++;
 	group->n_repeats++;
 	group->last_line = summary->n_lines;
@@ -235,7 +236,7 @@ static bool is_wanted(const struct run_summary *request, const struct diagnostic
 		return !request->is_turned_off[diagnostic->risk];
 	if (diagnostic->kind == DIAGNOSTIC_SUPPRESSION)
 		return request->fails_on_warning;
-	return request->has_failed || diagnostic->is_mistake ||
+	return request->has_failed || request->fails_on_error || diagnostic->is_mistake ||
 	       diagnostic->kind == DIAGNOSTIC_WITHDRAWAL || diagnostic->kind == DIAGNOSTIC_MISMATCH;
 }
 
@@ -275,12 +276,17 @@ static bool is_withdrawn(const struct group *group)
 	return group->n_withdrawn >= group->count;
 }
 
-static void remove_withdrawn(struct group_list *list)
+static bool is_routine(const struct group *group)
+{
+	return !group->first.is_mistake;
+}
+
+static void remove_if(struct group_list *list, bool (*matches)(const struct group *group))
 {
 	size_t kept = 0;
 
 	for (size_t i = 0; i < list->count; i++) {
-		if (!is_withdrawn(list->items[i].group))
+		if (!matches(list->items[i].group))
 			list->items[kept++] = list->items[i];
 	}
 	list->count = kept;
@@ -381,18 +387,20 @@ static void choose_all(struct summary *summary)
 {
 	struct group_list *errors = &summary->errors, *notes = &summary->notes;
 
-	if (!summary->request->has_failed)
-		remove_withdrawn(errors);
+	if (!summary->request->has_failed && !summary->request->has_fatal_errors) {
+		remove_if(errors, is_withdrawn);
+		remove_if(notes, is_routine);
+	}
 	rank_errors(errors);
 	array_sort(errors->items, errors->count, sizeof(*errors->items), most_important_first);
 	choose(errors, DIAGNOSTIC_SECONDARY_ERROR, SECONDARY_ERRORS_RESERVED);
 	choose(errors, DIAGNOSTIC_ERROR, ERRORS_SHOWN);
 	choose(errors, DIAGNOSTIC_SECONDARY_ERROR, ERRORS_SHOWN);
-	remove_withdrawn(notes);
+	remove_if(notes, is_withdrawn);
 	array_sort(notes->items, notes->count, sizeof(*notes->items), newest_first);
 	choose(notes, DIAGNOSTIC_NOTE, NOTES_SHOWN);
-	remove_withdrawn(&summary->suppressions);
-	remove_withdrawn(&summary->warnings);
+	remove_if(&summary->suppressions, is_withdrawn);
+	remove_if(&summary->warnings, is_withdrawn);
 	choose(&summary->warnings, DIAGNOSTIC_WARNING, WARNINGS_SHOWN);
 }
 
@@ -420,7 +428,7 @@ static void print_headline(struct summary *summary)
 {
 	const struct group_list *errors = &summary->errors;
 
-	if (!summary->request->has_failed)
+	if (!summary->request->has_failed && !summary->request->has_fatal_errors)
 		print_sentences(
 		    summary, LABEL, "The command succeeded, but it probably has a mistake.");
 	else if (errors->count == 0)
@@ -430,7 +438,10 @@ static void print_headline(struct summary *summary)
 	else
 		print_sentences(summary, LABEL,
 		    pool_format(&summary->pool,
-			"The command failed. During the run, the simulator returned %s%zu %s.",
+			"%s During the run, the simulator returned %s%zu %s.",
+			summary->request->has_failed ? "The command failed."
+						     : "The command exited with status 0, but "
+						       "'--fail-on any' allows no errors.",
 			summary->request->is_truncated ? "at least " : "",
 			COUNTED(errors->occurrences, "error")));
 }
@@ -673,6 +684,7 @@ int run_summarize_diagnostics(
 	int rc = read_file(&summary, workspace_path(scratch, DIAGNOSTICS_FILE, path), err);
 
 	if (rc == 0) {
+		request->has_fatal_errors = request->fails_on_error && summary.errors.count > 0;
 		choose_all(&summary);
 		request->n_warnings = summary.warnings.count;
 		if (summary.errors.count + summary.notes.count > 0)

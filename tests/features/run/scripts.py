@@ -48,6 +48,30 @@ class ScriptsTest(LabTest):
         self.assertEqual((status, ""), (done.status, done.stdout), done.stderr)
         return done.stderr
 
+    def fail_on_any(self, script, *options):
+        return self.estate.run("localhsm", "run", "--network", "--fail-on", "any", *options, "--", "sh", "-c",
+                               f"exec >/dev/null 2>&1\n{script}", env={**ALICE, "LOCALHSM_ADMIN_PASSWORD": PASSWORD})
+
+    def test_fail_on_any_fails_a_success_that_had_an_error_or_a_warning(self):
+        for script, cause in ((session(LOGIN_ALICE, "key delete --filter attr.label=missing"), "matched 0 keys"),
+                              (session(WRONG_LOGIN, LOGIN_ALICE), "'login' failed"),
+                              (session("key lsit"), "'lsit'"),
+                              (session("key list --filter 'a"), "unclosed quote"),
+                              ("localhsm kms describe-key --key-id alias/missing || true", "NotFoundException")):
+            done = self.fail_on_any(script)
+            self.assertEqual(1, done.status, script)
+            self.assertRegex(done.stderr, f"(?s)exited with status 0.*returned 1 error.*{cause}")
+        done = self.fail_on_any(CREATE_HSM + change_user("create", "carol"), *TEMPORARY, "--lag", "short")
+        self.assertEqual(1, done.status)
+        self.assertIn("[change-during-join]", done.stderr)
+
+    def test_fail_on_any_ignores_notes_and_keeps_the_status_of_a_failure(self):
+        search = "cloudhsm-cli key list --filter attr.label=Orders\n"
+        done = self.fail_on_any(f"{NEW_KEY} orders\n{search}")
+        self.assertEqual((0, ""), (done.status, done.stderr))
+        self.assertIn("Note about 'key list'", self.fail_on_any(search + session("key lsit")).stderr)
+        self.assertEqual(7, self.fail_on_any("cloudhsm-cli key lsit; exit 7").status)
+
     def test_a_failed_command_is_an_error_with_the_hint_of_a_terminal(self):
         said = self.summary(f"{NEW_KEY} orders\n" + "cloudhsm-cli key delete --filter attr.label=ordrs\n" * 2 +
                             "cloudhsm-cli key list --filter attr.label=Orders")
