@@ -21,7 +21,8 @@ README = "README.md"
 CLEANUP = re.compile(r"(?:^|[;&|] *)(?:cd|export|unalias|unset)\s|\blocalhsm (?:destroy|down|leave)\b")
 REMEMBER = """readers_directory=$PWD
 readers_state() {
-  env | grep -Ev '^((_|PATH|PWD|OLDPWD|HSM_USER|HSM_PASSWORD)=|(LOCALHSM|CLOUDHSM|DESTINATION_CLOUDHSM)_)' | sort
+  env | grep -Ev -e '^(_|PATH|PWD|OLDPWD|AWS_REGION|HSM_USER|HSM_PASSWORD)=' \\
+    -e '^(LOCALHSM|CLOUDHSM|DESTINATION_CLOUDHSM)_' | sort
   alias
   umask
   set +o
@@ -31,7 +32,7 @@ readers_state() {
   as_reader localhsm status | jq '.data | {clusters, kms, clock, settings, appliances}'
 }
 as_reader() {
-  env -u LOCALHSM_HOME -u LOCALHSM_CLIENT CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN='alice:Passw0rd!' "$@"
+  env -u LOCALHSM_HOME -u LOCALHSM_CLIENT -u AWS_REGION CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN='alice:Passw0rd!' "$@"
 }
 readers_state >"$TMPDIR/state-before\""""
 COMPARE = """readers_state >"$TMPDIR/state-after"

@@ -31,7 +31,7 @@ HIDDEN = re.compile(r"^<!-- test: (\S.*) -->$")
 COMMAND = re.compile(r"(\w+=\S+ )*(localhsm|cloudhsm-cli|configure-\S+) ")
 OPENING = r"""cd "$(mktemp -d -t localhsm-guide.XXXXXX)"
 unset HSM_USER HSM_PASSWORD $(env | grep -Eo '^(LOCALHSM|CLOUDHSM|DESTINATION_CLOUDHSM)_\w+')
-export LOCALHSM_HOME=$PWD/estate LOCALHSM_CLIENT=$PWD/client"""
+export LOCALHSM_HOME=$PWD/estate LOCALHSM_CLIENT=$PWD/client AWS_REGION=us-east-1"""
 
 
 class Block:
