@@ -56,6 +56,26 @@ class SuperviseTest(unittest.TestCase):
             self.assertEqual(128 + number, supervise(f"kill -{number:d} $$").returncode)
 
 
+class EnvironmentTest(unittest.TestCase):
+    def inherited(self, variables):
+        """Returns those of the variables that reach a test with their values."""
+        received = supervise("env -0", **variables).stdout.split("\0")
+        return {name: value for name, value in variables.items() if f"{name}={value}" in received}
+
+    def test_the_users_settings_do_not_reach_a_test(self):
+        settings = ("HOME", "XDG_STATE_HOME", "LOCALHSM_HOME", "CLOUDHSM_PIN", "AWS_PROFILE", "AWS_CONFIG_FILE",
+                    "AWS_SECRET_ACCESS_KEY", "http_proxy", "CDPATH", "TZ", "PGHOST", "ANY_OTHER_SETTING")
+        self.assertEqual({}, self.inherited(dict.fromkeys(settings, "/operator")))
+
+    def test_the_tests_own_settings_reach_a_test(self):
+        settings = dict.fromkeys(("LOCALHSM_TEST_SEED", "CK_DEFAULT_TIMEOUT", "MALLOC_PERTURB_", "PYTHONPATH"), "7")
+        self.assertEqual(settings, self.inherited(settings))
+        self.assertIn(":verbosity=1:", supervise("echo $ASAN_OPTIONS", ASAN_OPTIONS="verbosity=1").stdout)
+
+    def test_a_test_gets_a_standard_umask_and_an_empty_home_directory(self):
+        self.assertEqual("0022\n", subprocess.check_output([*SUPERVISE, "umask && ls -A ~"], umask=0o077, text=True))
+
+
 class SanitizerTest(unittest.TestCase):
     """A sanitizer report must fail a test, even if the test itself exits successfully."""
 

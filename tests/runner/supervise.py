@@ -14,11 +14,13 @@ For summary.py, the last line of standard error reports the CPU time of all the 
 
 import contextlib
 import ctypes
+import fnmatch
 import glob
 import os
 import re
 import shutil
 import signal
+import site
 import sys
 import tempfile
 
@@ -29,9 +31,14 @@ SIGNALS = STOP_SIGNALS | {signal.SIGCHLD}
 # Python, nohup, or a shell's job control may have set these signals to be ignored. The test must start with their
 # default actions.
 OFTEN_IGNORED = {signal.SIGPIPE, signal.SIGXFSZ, signal.SIGHUP, signal.SIGINT, signal.SIGQUIT}
-USER_SETTINGS = ("CLOUDHSM_ROLE", "CLOUDHSM_PIN", "DESTINATION_CLOUDHSM_ROLE", "DESTINATION_CLOUDHSM_PIN",
-                 "LOCALHSM_HOME", "LOCALHSM_CLIENT", "LOCALHSM_ADMIN_PASSWORD", "LOCALHSM_ERROR_DETAIL",
-                 "AWS_PROFILE", "AWS_DEFAULT_PROFILE", "AWS_REGION", "AWS_DEFAULT_REGION", "AWS_DEFAULT_OUTPUT")
+# A test inherits only the variables that match these patterns. Meson's `env` arrives in the same environment as the
+# user's settings, so a new variable in a meson.build file must match too.
+KEPT_VARIABLES = (
+    "LOCALHSM_TEST_*",
+    "PATH", "LD_LIBRARY_PATH", "PYTHONPATH", "PYTHONDONTWRITEBYTECODE",
+    # These variables configure Check, glibc's allocator, gcov, and the sanitizers.
+    "CK_*", "MALLOC_PERTURB_", "GCOV_*", "ASAN_*", "LSAN_*", "MSAN_*", "TSAN_*", "UBSAN_*",
+)
 HERE = os.path.dirname(os.path.abspath(__file__))
 SANITIZER_OPTIONS = {
     # With intercept_tls_get_addr, the leak checker of clang 14 sometimes crashes on the thread-local storage of a
@@ -48,11 +55,18 @@ SANITIZER_OPTIONS = {
 FINDING = re.compile("ERROR: |FATAL: |WARNING: ThreadSanitizer|runtime error: |CHECK failed")
 
 
-def ignore_user_settings():
-    """Keeps the test away from the user's estate, credentials, and locale."""
-    for name in USER_SETTINGS:
-        os.environ.pop(name, None)
-    os.environ.update(AWS_CONFIG_FILE=os.devnull, AWS_SHARED_CREDENTIALS_FILE=os.devnull, LC_ALL="C.UTF-8")
+def ignore_user_settings(scratch):
+    """Gives the test a standard environment and umask, and an empty home directory in 'scratch'."""
+    # Python must still find the modules that 'pip install --user' put in the real home directory.
+    user_base = site.getuserbase()
+    for name in list(os.environ):
+        if not any(fnmatch.fnmatchcase(name, pattern) for pattern in KEPT_VARIABLES):
+            del os.environ[name]
+    os.umask(0o022)
+    home = os.path.join(scratch, "home")
+    os.mkdir(home)
+    os.environ.update(HOME=home, TMPDIR=scratch, PYTHONUSERBASE=user_base, LC_ALL="C.UTF-8",
+                      AWS_CONFIG_FILE=os.devnull, AWS_SHARED_CREDENTIALS_FILE=os.devnull)
 
 
 def adopt_orphans():
@@ -157,11 +171,11 @@ def reports(log):
 def main(command):
     signal.pthread_sigmask(signal.SIG_BLOCK, SIGNALS)
     adopt_orphans()
-    ignore_user_settings()
-    scratch = os.environ["TMPDIR"] = tempfile.mkdtemp(prefix="t")
+    scratch = tempfile.mkdtemp(prefix="t")
     try:
         # Make the directory world-writable, because some tests run as several users.
         os.chmod(scratch, 0o1777)
+        ignore_user_settings(scratch)
         programs = os.environ.pop("LOCALHSM_TEST_PATH", None)
         log = os.path.join(scratch, "sanitizer")
         set_sanitizer_options(log)
