@@ -1,7 +1,9 @@
-/* Sets and removes environment variables. */
+/* Prepares the environment variables for the user's commands. */
 #include "commands/localhsm/environment.h"
 
 #include "base/error.h"
+#include "cli/command.h"
+#include "commands/common/aws-settings.h"
 #include "localhsm/host.h"
 
 #include <errno.h>
@@ -46,6 +48,34 @@ int environment_remove(const char *const *patterns, size_t count, struct error *
 }
 
 const struct run_variables environment_variables = {getenv, environment_set, environment_remove};
+
+int environment_read_aws_settings(
+    struct command_context *context, struct aws_settings *settings, struct error *err)
+{
+	static const char *const region_variables[] = {"AWS_REGION", "AWS_DEFAULT_REGION"};
+	struct error ignored = ERROR_INIT;
+	int rc;
+
+	for (size_t i = 0; i < ARRAY_LENGTH(region_variables); i++) {
+		const char *value = getenv(region_variables[i]);
+
+		if (value && value[0] == '\0')
+			(void)unsetenv(region_variables[i]);
+	}
+	rc = aws_settings_read(NULL, settings, &ignored);
+	if (rc == ERR_AWS_PROFILE) {
+		error_prefix(&ignored,
+		    "localhsm is using the Region and output format from your default AWS profile");
+		context_warn(context, ignored.text);
+		rc = aws_settings_read("default", settings, &ignored);
+	}
+	if (rc == 0)
+		return 0;
+	error_prefix(
+	    &ignored, "localhsm is ignoring the Region and output format in your AWS profiles");
+	context_warn(context, ignored.text);
+	return aws_settings_set_region(settings, aws_region_of_environment(), err);
+}
 
 int environment_find_programs(char directory[PATH_MAX], struct error *err)
 {

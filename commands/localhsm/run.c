@@ -244,38 +244,6 @@ static int choose_guess(const char *name, struct error *err)
 	return environment_set(GUESS_VARIABLE, name, err);
 }
 
-/*
- * Reads the Region and output format from the user's AWS CLI settings. Invalid settings cause only
- * a warning, because the child process may not need them.
- */
-static int read_settings(
-    struct command_context *context, struct aws_settings *settings, struct error *err)
-{
-	static const char *const region_variables[] = {"AWS_REGION", "AWS_DEFAULT_REGION"};
-	struct error ignored = ERROR_INIT;
-	int rc;
-
-	for (size_t i = 0; i < ARRAY_LENGTH(region_variables); i++) {
-		const char *value = getenv(region_variables[i]);
-
-		if (value && value[0] == '\0')
-			(void)unsetenv(region_variables[i]);
-	}
-	rc = aws_settings_read(NULL, settings, &ignored);
-	if (rc == ERR_AWS_PROFILE) {
-		error_prefix(&ignored,
-		    "localhsm is using the Region and output format from your default AWS profile");
-		context_warn(context, ignored.text);
-		rc = aws_settings_read("default", settings, &ignored);
-	}
-	if (rc == 0)
-		return 0;
-	error_prefix(
-	    &ignored, "localhsm is ignoring the Region and output format in your AWS profiles");
-	context_warn(context, ignored.text);
-	return aws_settings_set_region(settings, aws_region_of_environment(), err);
-}
-
 static int read_users(struct run *run, struct error *err)
 {
 	const int mode = args_choice(run->args, OPT_MODE);
@@ -346,7 +314,7 @@ static int prepare(struct run *run, struct error *err)
 	if (rc == 0 && run->contents.plan_path)
 		rc = lab_plan_read(run->contents.plan_path, getenv, &run->contents.plan, err);
 	if (rc == 0)
-		rc = read_settings(run->context, &run->aws, err);
+		rc = environment_read_aws_settings(run->context, &run->aws, err);
 	if (rc != 0)
 		return rc;
 	run->contents.region = run->aws.region;

@@ -16,6 +16,7 @@
 #include "lab/status-page.h"
 #include "localhsm/server.h"
 
+#include <arpa/inet.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -199,11 +200,22 @@ static void append_secret_expression(struct bytes *text, const struct args *args
 	}
 }
 
+/* Appends a command that exports a variable with the value that it has in this process. */
+static void append_export(struct bytes *text, const char *name)
+{
+	const char *value = getenv(name);
+
+	bytes_append_format(text, "export %s=", name);
+	quoted_append_word(text, value ? value : "");
+	bytes_append_char(text, '\n');
+}
+
 /*
  * Generates the shell commands that --print-env prints. Older versions of the AWS CLI ignore the
  * AWS_ENDPOINT_URL variables, so the commands also define an alias that passes --endpoint-url.
  */
-static void fill_environment(struct reply *reply, const struct args *args, const char *address)
+static void fill_environment(
+    struct reply *reply, const struct args *args, const char *address, const char *region)
 {
 	const bool has_secret = args_has(args, OPT_SECRET_FILE) || secret_variable(args);
 	struct bytes text = BYTES_INIT;
@@ -215,16 +227,18 @@ static void fill_environment(struct reply *reply, const struct args *args, const
 	    "export AWS_ACCESS_KEY_ID=test AWS_SECRET_ACCESS_KEY=",
 	    address, address, address, address);
 	append_secret_expression(&text, args);
+	bytes_append_char(&text, '\n');
+	append_export(&text, "no_proxy");
+	append_export(&text, "NO_PROXY");
 	bytes_append_format(&text,
-	    "\n"
-	    "export AWS_DEFAULT_REGION=\"${AWS_DEFAULT_REGION:-${AWS_REGION:-us-east-1}}\" "
+	    "export AWS_DEFAULT_REGION=\"${AWS_DEFAULT_REGION:-${AWS_REGION:-%s}}\" "
 	    "AWS_EC2_METADATA_DISABLED=true\n"
 	    "export AWS_REGION=\"${AWS_REGION:-$AWS_DEFAULT_REGION}\"\n"
 	    "# AWS CLI before 2.13, such as Debian's, ignores the endpoint variables:\n"
 	    "alias awsl='aws --endpoint-url %s'\n"
 	    "# Terraform:\n"
 	    "# provider \"aws\" {\n"
-	    "#   region                      = \"us-east-1\"\n"
+	    "#   region                      = \"%s\"\n"
 	    "%s#   skip_credentials_validation = true\n"
 	    "#   skip_metadata_api_check     = true\n"
 	    "#   skip_requesting_account_id  = true\n"
@@ -233,7 +247,7 @@ static void fill_environment(struct reply *reply, const struct args *args, const
 	    "#     cloudhsmv2 = \"%s\"\n"
 	    "#   }\n"
 	    "# }\n",
-	    address,
+	    region, address, region,
 	    has_secret ? ""
 		       : "#   access_key                  = \"test\"\n"
 			 "#   secret_key                  = \"test\"\n",
@@ -241,18 +255,52 @@ static void fill_environment(struct reply *reply, const struct args *args, const
 	reply_document(reply, &text);
 }
 
-static void print_environment(struct command_context *context, const struct args *args,
-    const struct server_address *first, struct reply *reply)
+static int bypass_proxies(const struct server_address *address, struct error *err)
+{
+	char host[INET6_ADDRSTRLEN] = "";
+	int rc = run_bypass_proxies(&environment_variables, LOOPBACK_HOSTS, err);
+
+	(void)inet_ntop(address->family, &address->v6, host, sizeof(host));
+	if (rc == 0 && strcmp(host, "127.0.0.1") != 0)
+		rc = run_bypass_proxies(&environment_variables, host, err);
+	return rc;
+}
+
+/*
+ * Returns a Region name that is safe to print without quoting. An invalid name isn't an error,
+ * because the user's shell would then keep its real credentials and endpoints.
+ */
+static const char *printable_region(struct command_context *context, const char *region)
+{
+	if (region[0] != '\0' && region[strspn(region, NAME_CHARACTERS)] == '\0')
+		return region;
+	context_warn_after(context,
+	    "Your Region name is invalid, so these commands use " AWS_REGION_DEFAULT
+	    " as the default. Check AWS_REGION, AWS_DEFAULT_REGION, and your AWS profile");
+	return AWS_REGION_DEFAULT;
+}
+
+static int print_environment(struct command_context *context, const struct args *args,
+    const struct server_address *first, struct reply *reply, struct error *err)
 {
 	const struct server_address address = server_address_for_client(first);
+	struct aws_settings settings;
 	char url[SERVER_URL_SIZE];
+	int rc = bypass_proxies(&address, err);
 
-	fill_environment(reply, args, server_address_url(&address, url));
+	if (rc == 0)
+		rc = environment_read_aws_settings(context, &settings, err);
+	if (rc != 0)
+		return rc;
+	fill_environment(reply, args, server_address_url(&address, url),
+	    printable_region(context, settings.region));
+	aws_settings_done(&settings);
 	context_warn_after(context,
 	    "Older clients ignore AWS_ENDPOINT_URL and send their requests to AWS instead of to "
 	    "localhsm. This includes the AWS CLI before 2.13, boto3 before 1.28, and the SDKs for "
 	    "Java 1, Go 1, Go 2 before November 2023, and JavaScript 2. Set the endpoint URL "
 	    "explicitly in those clients, or use 'localhsm run'");
+	return 0;
 }
 
 /* The following functions start and run the server. */
@@ -371,10 +419,8 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 	if (rc != 0)
 		return rc;
-	if (args_has(args, OPT_PRINT_ENV)) {
-		print_environment(context, args, &addresses.items[0], reply);
-		return 0;
-	}
+	if (args_has(args, OPT_PRINT_ENV))
+		return print_environment(context, args, &addresses.items[0], reply, err);
 	return serve(context, args, &addresses, err);
 }
 

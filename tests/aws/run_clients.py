@@ -97,6 +97,26 @@ class ClientsTest(EndpointTest):
         self.assertEqual("us-east-1\n", done.stdout)
         self.assertIn("ignoring the Region and output format", done.stderr)
 
+    def after_print_env(self, show, options="", **variables):
+        return self.estate.shell(f'eval "$(localhsm serve --print-env {options})"; echo "{show}"',
+                                 env={"AWS_CONFIG_FILE": self.estate.path(".aws/config"), **variables})
+
+    def test_print_env_keeps_the_region_of_the_profile(self):
+        for profile, region in (None, "eu-west-1"), ("prod", "eu-central-1"), ("typo", "eu-west-1"):
+            done = self.after_print_env("$AWS_REGION $AWS_DEFAULT_REGION", AWS_PROFILE=profile)
+            self.assertEqual([region] * 2, done.stdout.split())
+        self.estate.write(".aws/config", "[default]\nregion = $(echo eu-west-1)\n")
+        done = self.after_print_env("$AWS_REGION $AWS_ACCESS_KEY_ID")
+        self.assertEqual("us-east-1 test\n", done.stdout)
+        self.assertIn("Region name is invalid", done.stderr)
+
+    def test_print_env_bypasses_the_proxy(self):
+        for options, before, after in (("", None, "127.0.0.1,localhost"), ("", "*", "*"),
+                                       ("", "*.example, $a'", "127.0.0.1,localhost,*.example, $a'"),
+                                       ("--listen 127.0.0.2", None, "127.0.0.2,127.0.0.1,localhost")):
+            done = self.after_print_env("$no_proxy|$NO_PROXY", options, NO_PROXY=before)
+            self.assertEqual(f"{after}|{after}\n", done.stdout)
+
     def test_temporary_directory_can_contain_a_dollar_sign(self):
         os.mkdir(directory := self.estate.path("a$HOME"))
         done = self.script(f"AWS_PROFILE=prod localhsm {REGION_OF_CALL}", TMPDIR=directory)

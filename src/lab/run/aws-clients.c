@@ -165,11 +165,7 @@ static int set_variables(struct redirection *to, struct error *err)
 	return rc;
 }
 
-/*
- * Adds localhost to both no_proxy and NO_PROXY. Programs differ in which variable they read, so if
- * only one is set, its value is copied to the other.
- */
-static int bypass_proxies(const struct run_variables *variables, struct error *err)
+int run_bypass_proxies(const struct run_variables *variables, const char *hosts, struct error *err)
 {
 	static const char *const names[] = {"no_proxy", "NO_PROXY"};
 	int rc = 0;
@@ -187,8 +183,7 @@ static int bypass_proxies(const struct run_variables *variables, struct error *e
 		 * Leave "*" unchanged, because it matches all hosts only if it is the entire value.
 		 */
 		if (!list || strcmp(list, "*") != 0)
-			rc = search_path_prepend(
-			    variables, names[i], "127.0.0.1,localhost", ',', NULL, err);
+			rc = search_path_prepend(variables, names[i], hosts, ',', NULL, err);
 	}
 	return rc;
 }
@@ -241,7 +236,7 @@ static int redirect(struct redirection *to, struct error *err)
 	if (rc == 0)
 		rc = write_endpoint_table(to, err);
 	if (rc == 0)
-		rc = bypass_proxies(to->variables, err);
+		rc = run_bypass_proxies(to->variables, LOOPBACK_HOSTS, err);
 	if (rc == 0)
 		rc = write_substitute(to, err);
 	return rc == 0 ? write_wrapper(to, err) : rc;
