@@ -147,6 +147,13 @@ static const char *variable(const char *name, const char *other)
 	return value || !other ? value : getenv(other);
 }
 
+const char *aws_profile_of_environment(void)
+{
+	const char *profile = variable("AWS_PROFILE", "AWS_DEFAULT_PROFILE");
+
+	return profile ? profile : "default";
+}
+
 const char *aws_region_of_environment(void)
 {
 	const char *region = variable("AWS_REGION", "AWS_DEFAULT_REGION");
@@ -156,10 +163,10 @@ const char *aws_region_of_environment(void)
 
 int aws_settings_read(const char *profile, struct aws_settings *settings, struct error *err)
 {
-	const char *named = profile ? profile : variable("AWS_PROFILE", "AWS_DEFAULT_PROFILE");
+	const char *named = profile ? profile : aws_profile_of_environment();
 	const char *region = variable("AWS_REGION", "AWS_DEFAULT_REGION");
 	const char *output = variable("AWS_DEFAULT_OUTPUT", NULL);
-	struct reader reader = {.profile = named ? named : "default", .settings = settings};
+	struct reader reader = {.profile = named, .settings = settings};
 	int rc;
 
 	*settings = (struct aws_settings){NULL, NULL};
@@ -168,7 +175,7 @@ int aws_settings_read(const char *profile, struct aws_settings *settings, struct
 	 * The "default" profile doesn't have to exist, because scripts often name it on machines
 	 * that have no AWS config files.
 	 */
-	if (rc == 0 && named && !reader.found && strcmp(named, "default") != 0)
+	if (rc == 0 && !reader.found && strcmp(named, "default") != 0)
 		rc = error_raise(err, ERR_AWS_PROFILE, named);
 	if (rc == 0 && (region || !settings->region))
 		rc = text_replace(&settings->region, aws_region_of_environment(), err);
@@ -181,9 +188,8 @@ int aws_settings_read(const char *profile, struct aws_settings *settings, struct
 
 int aws_settings_each_line(aws_line_fn *visit, void *context, struct error *err)
 {
-	const char *named = variable("AWS_PROFILE", "AWS_DEFAULT_PROFILE");
 	struct reader reader = {
-	    .profile = named ? named : "default", .visit = visit, .context = context};
+	    .profile = aws_profile_of_environment(), .visit = visit, .context = context};
 
 	return read_files(&reader, err);
 }

@@ -47,6 +47,8 @@ void aws_settings_done(struct aws_settings *settings);
  */
 MUST_CHECK int aws_settings_each_line(aws_line_fn *visit, void *context, struct error *err);
 
+/* Returns the profile name from AWS_PROFILE or AWS_DEFAULT_PROFILE, or "default". */
+const char *aws_profile_of_environment(void);
 /*
  * Returns the Region from AWS_REGION or AWS_DEFAULT_REGION, or the default Region if neither is
  * set.

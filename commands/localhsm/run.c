@@ -354,7 +354,8 @@ static int redirect_aws(const struct run *run, uint16_t port, struct error *err)
 {
 	char programs[PATH_MAX];
 	const struct run_redirection request = {port, args_has(run->args, OPT_NETWORK),
-	    run->aws.region, run->aws.output, aws_settings_each_line, programs};
+	    aws_profile_of_environment(), run->aws.region, run->aws.output, aws_settings_each_line,
+	    programs};
 	const int rc = environment_find_programs(programs, err);
 
 	return rc == 0 ? run_redirect_aws(&environment_variables, &run->scratch, &request, err)

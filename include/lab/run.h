@@ -59,8 +59,8 @@ struct run_redirection {
 	 * simulate are then sent to the user's original AWS_ENDPOINT_URL.
 	 */
 	bool has_network;
-	/* The Region and output format of the selected AWS profile. 'output' may be NULL. */
-	const char *region, *output;
+	/* The name, Region, and output format of the selected profile. 'output' may be NULL. */
+	const char *profile, *region, *output;
 	aws_each_line_fn *each_profile_line;
 	const char *programs; /* The directory that contains the localhsm program. */
 };

@@ -97,6 +97,18 @@ class ClientsTest(EndpointTest):
         self.assertEqual("us-east-1\n", done.stdout)
         self.assertIn("ignoring the Region and output format", done.stderr)
 
+    def test_selected_profile_is_kept_with_dummy_credentials(self):
+        self.estate.write("session.py", "import boto3\nsession = boto3.Session()\n"
+                                        "print(session.region_name, session.get_credentials().access_key)")
+        for name, profile, others, region in (
+                ("AWS_PROFILE", "prod", {}, "eu-central-1"), ("AWS_PROFILE", "keys", {}, "us-east-1"),
+                ("AWS_DEFAULT_PROFILE", "two words", {"AWS_REGION": "sa-east-1"}, "sa-east-1")):
+            done = self.script(f"""set -u; localhsm --profile "${name}" {REGION_OF_CALL}
+                unset AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY; {sys.executable} session.py
+                cat "$AWS_CONFIG_FILE" "$AWS_SHARED_CREDENTIALS_FILE" >&2""", **{name: profile}, **others)
+            self.assertEqual([region, region, "test"], done.stdout.split())
+            self.assertNotIn("REAL", done.stderr)
+
     def after_print_env(self, show, options="", **variables):
         return self.estate.shell(f'eval "$(localhsm serve --print-env {options})"; echo "{show}"',
                                  env={"AWS_CONFIG_FILE": self.estate.path(".aws/config"), **variables})

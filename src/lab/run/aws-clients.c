@@ -4,7 +4,7 @@
  * AWS_DATA_PATH. A wrapper script overrides any --endpoint-url option, and runs a substitute if
  * the AWS CLI isn't installed.
  *
- * The Region is set in the default profile, because an environment variable could override the
+ * The Region is set in the dummy profiles, because an environment variable could override the
  * Region that a script selects.
  */
 #include "lab/run.h"
@@ -39,11 +39,11 @@
  * Other AWS_ variables are kept, because they are preferences or are defined by the user's script.
  */
 static const char *const hidden[] = {"AWS_*ACCESS_KEY*", "AWS_SECRET_KEY", "AWS_*_TOKEN",
-    "AWS_*_TOKEN_FILE", "AWS_BEARER_TOKEN*", "AWS_*CREDENTIAL*", "AWS_*_EXPIRATION", "AWS_PROFILE",
-    "AWS_DEFAULT_PROFILE", "AWS_ROLE_ARN", "AWS_ROLE_SESSION_NAME", "AWS_SSO_*", "AWS_LOGIN_*",
-    "AWS_VAULT", "AWS_CONTAINER_*", "AWS_EC2_METADATA_*", "AWS_METADATA_*", "AWS_ENDPOINT*",
-    "AWS_*_ENDPOINT", "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "AWS_CSM_*", "AMAZON_*_KEY*",
-    "AMAZON_SESSION_TOKEN", "EC2_ACCESS_KEY", "EC2_SECRET_KEY", "BOTO_PATH"};
+    "AWS_*_TOKEN_FILE", "AWS_BEARER_TOKEN*", "AWS_*CREDENTIAL*", "AWS_*_EXPIRATION", "AWS_ROLE_ARN",
+    "AWS_ROLE_SESSION_NAME", "AWS_SSO_*", "AWS_LOGIN_*", "AWS_VAULT", "AWS_CONTAINER_*",
+    "AWS_EC2_METADATA_*", "AWS_METADATA_*", "AWS_ENDPOINT*", "AWS_*_ENDPOINT",
+    "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "AWS_CSM_*", "AMAZON_*_KEY*", "AMAZON_SESSION_TOKEN",
+    "EC2_ACCESS_KEY", "EC2_SECRET_KEY", "BOTO_PATH"};
 
 /* The build embeds the contents of aws-substitute.sh and aws-wrapper.sh in these strings. */
 extern const char aws_substitute_sh[], aws_wrapper_sh[];
@@ -62,16 +62,38 @@ struct redirection {
 	struct bytes wrapper;
 };
 
+/*
+ * Unsets the variables that select a profile, unless they name the profile 'kept', which may be
+ * NULL. AWS clients fail if the selected profile doesn't exist.
+ */
+static int unset_other_profiles(
+    const struct run_variables *variables, const char *kept, struct error *err)
+{
+	static const char *const names[] = {"AWS_PROFILE", "AWS_DEFAULT_PROFILE"};
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(names); i++) {
+		const char *profile = variables->get(names[i]);
+
+		if (profile && (!kept || strcmp(profile, kept) != 0))
+			rc = variables->remove(&names[i], 1, err);
+	}
+	return rc;
+}
+
 static int write_profiles(const struct redirection *to, struct error *err)
 {
 	struct bytes config = BYTES_INIT, credentials = BYTES_INIT;
-	int rc;
+	const bool has_selected =
+	    aws_profiles_write_dummies(to->request, to->url, &config, &credentials);
+	int rc = workspace_write(to->scratch, CONFIG_FILE, &config, PRIVATE_FILE, err);
 
-	aws_profiles_write_dummies(to->request, to->url, &config, &credentials);
-	rc = workspace_write(to->scratch, CONFIG_FILE, &config, PRIVATE_FILE, err);
 	if (rc == 0)
 		rc =
 		    workspace_write(to->scratch, CREDENTIALS_FILE, &credentials, PRIVATE_FILE, err);
+	if (rc == 0)
+		rc = unset_other_profiles(
+		    to->variables, has_selected ? to->request->profile : NULL, err);
 	bytes_done(&credentials);
 	return rc;
 }

@@ -13,8 +13,8 @@
 
 /*
  * These settings are copied from each of the user's named AWS profiles to the dummy profile that
- * replaces it. The dummy default profile gets them from the caller of aws_profiles_write_dummies()
- * instead.
+ * replaces it. The default profile and the selected profile get them from the caller of
+ * aws_profiles_write_dummies() instead.
  */
 static const char *const caller_settings[] = {"region", "output"};
 static const char *const preferences[] = {"cli_binary_format", "cli_follow_urlparam", "cli_pager",
@@ -23,6 +23,7 @@ static const char *const preferences[] = {"cli_binary_format", "cli_follow_urlpa
 struct profile_writer {
 	const char *url;
 	struct bytes *config, *credentials;
+	bool has_selected;     /* True if the user's files define the selected profile. */
 	struct bytes selected; /* The settings that were copied from the user's selected profile. */
 };
 
@@ -52,29 +53,43 @@ static void copy_line(void *context, const struct aws_profile_line *line)
 
 	if (is_preference && line->is_selected && line->is_in_config)
 		append_option(&writer->selected, line->name, line->value);
-	if (strcmp(line->profile, "default") == 0)
+	writer->has_selected |= line->is_selected;
+	if (strcmp(line->profile, "default") == 0 || (line->is_selected && line->is_in_config))
 		return;
 	if (!line->name)
 		begin_profile(out, line->profile, line->is_in_config, writer->url);
 	else if (is_preference ||
-		 text_is_among_any_case(line->name, caller_settings, ARRAY_LENGTH(caller_settings)))
+		 (!line->is_selected && text_is_among_any_case(line->name, caller_settings,
+					    ARRAY_LENGTH(caller_settings))))
 		append_option(out, line->name, line->value);
 }
 
-void aws_profiles_write_dummies(const struct run_redirection *request, const char *url,
+/* Writes the user's current settings to the config file, as the profile 'name'. */
+static void write_selected(
+    const struct profile_writer *writer, const struct run_redirection *request, const char *name)
+{
+	begin_profile(writer->config, name, strcmp(name, "default") != 0, writer->url);
+	append_option(writer->config, "region", request->region);
+	append_option(writer->config, "output", request->output);
+	bytes_append_text(writer->config, bytes_text(&writer->selected));
+}
+
+bool aws_profiles_write_dummies(const struct run_redirection *request, const char *url,
     struct bytes *config, struct bytes *credentials)
 {
-	struct profile_writer writer = {url, config, credentials, BYTES_INIT};
+	struct profile_writer writer = {url, config, credentials, .selected = BYTES_INIT};
+	const bool is_default = strcmp(request->profile, "default") == 0;
 
 	if (request->each_profile_line(copy_line, &writer, NULL) != 0) {
 		bytes_clear(config);
 		bytes_clear(credentials);
 		bytes_clear(&writer.selected);
+		writer.has_selected = false;
 	}
-	begin_profile(config, "default", false, url);
-	append_option(config, "region", request->region);
-	append_option(config, "output", request->output);
-	bytes_append_text(config, bytes_text(&writer.selected));
+	if (writer.has_selected && !is_default)
+		write_selected(&writer, request, request->profile);
+	write_selected(&writer, request, "default");
 	begin_profile(credentials, "default", false, url);
 	bytes_done(&writer.selected);
+	return writer.has_selected || is_default;
 }

@@ -5,15 +5,18 @@
 #ifndef LOCALHSM_LAB_RUN_AWS_PROFILES_H
 #define LOCALHSM_LAB_RUN_AWS_PROFILES_H
 
+#include <stdbool.h>
+
 struct bytes;
 struct run_redirection;
 
 /*
  * Appends the contents of an AWS config file and credentials file. Each profile keeps its name,
  * Region, and output settings, but uses dummy credentials and the endpoint 'url'. The user's
- * selected profile becomes the default profile.
+ * selected profile also becomes the default profile. Returns true if the files have a profile with
+ * the selected name.
  */
-void aws_profiles_write_dummies(const struct run_redirection *request, const char *url,
+bool aws_profiles_write_dummies(const struct run_redirection *request, const char *url,
     struct bytes *config, struct bytes *credentials);
 
 #endif
