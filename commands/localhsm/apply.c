@@ -76,6 +76,29 @@ static void conclude(struct command_context *context, const struct lab_report *r
 		advise_variables(context);
 }
 
+/* Invalid AWS settings are ignored, because they don't affect where the resources are. */
+static void warn_of_other_region(struct command_context *context, const struct lab_plan *plan,
+    void (*print)(struct command_context *, const char *))
+{
+	const char *region = lab_plan_region(plan);
+	struct error ignored = ERROR_INIT;
+	struct bytes text = BYTES_INIT;
+	char *own = NULL;
+
+	if (region && aws_region(NULL, &own, &ignored) == 0 && own[0] != '\0' &&
+	    strcmp(own, region) != 0) {
+		bytes_append_format(&text,
+		    "The file's resources are in Region %s, but your AWS settings select %s. To "
+		    "use the resources, run 'export AWS_REGION=%s AWS_DEFAULT_REGION=%s'. The "
+		    "file's top-level 'region' field decides where they are created, but changing "
+		    "it doesn't move existing resources.",
+		    region, own, region, region);
+		print(context, bytes_text(&text));
+	}
+	bytes_done(&text);
+	free(own);
+}
+
 static int carry_out(struct command_context *context, const char *path, struct lab_plan *plan,
     size_t clusters_before, struct reply *reply, struct error *err)
 {
@@ -131,6 +154,8 @@ int apply_file(
 	}
 	if (rc == 0)
 		rc = carry_out(context, lab_plan_name(path), plan, before, reply, err);
+	if (rc == 0)
+		warn_of_other_region(context, plan, reply ? context_warn_after : context_warn);
 	lab_plan_free(plan);
 	return rc;
 }
@@ -150,6 +175,8 @@ const struct command command_apply = {
 	"alone. The output shows whether each item was created, changed, or unchanged.\n\n"
 	"Clusters are identified by their Name tag, users by their username, and keys by their "
 	"label, class, and owner.\n\n"
+	"The resources are created in the Region that the file's top-level 'region' field names. "
+	"The default is us-east-1, whichever Region your AWS settings select.\n\n"
 	"For a sample file, see estate.example.json in the installed share/localhsm directory. "
 	"Editors and validators can use the JSON Schema (draft 2020-12) in estate.schema.json. "
 	"The field names match those in the output of cloudhsm-cli. To keep a password out of the "

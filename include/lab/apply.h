@@ -32,6 +32,8 @@ MUST_CHECK int lab_plan_read(
     const char *path, lab_variable_fn *variable, struct lab_plan **plan, struct error *err);
 /* Returns the name that error messages should use for the document at 'path'. */
 const char *lab_plan_name(const char *path);
+/* Returns the document's top-level Region or its default, or NULL if no resource uses it. */
+const char *lab_plan_region(const struct lab_plan *plan);
 typedef void lab_warning_fn(void *context, const char *text);
 /*
  * Calls 'warn' for each field of the document that is valid but is probably a mistake. The text

@@ -84,13 +84,16 @@ int apply_report_item(const struct apply_job *job, const struct declared_cluster
 int lab_apply(
     const struct lab *lab, struct lab_plan *plan, struct lab_report *report, struct error *err)
 {
-	const struct apply_job job = {lab, plan, report, count_items(plan)};
+	struct lab regional = *lab;
+	const struct apply_job job = {&regional, plan, report, count_items(plan)};
 	int rc = begin_report(&job, err);
 
 	if (rc == 0)
 		rc = estate_finish_pending(lab->estate, err);
 	if (rc == 0)
-		rc = apply_find(lab, plan, err);
+		rc = estate_in_region(lab->estate, plan->region, &regional.estate, err);
+	if (rc == 0)
+		rc = apply_find(&regional, plan, err);
 	if (rc == 0)
 		rc = apply_make(&job, err);
 	return rc == 0 && plan->kms ? apply_make_kms(&job, err) : rc;

@@ -129,6 +129,37 @@ static int match_cluster(void *context, const struct cluster_view *view, struct 
 	return rc;
 }
 
+/*
+ * Rejects a new cluster that has the name of a cluster in another Region. If the file doesn't
+ * specify a Region, its author probably means that cluster.
+ */
+static int check_other_regions(
+    struct estate *estate, const struct lab_plan *plan, struct error *err)
+{
+	struct cluster_names names = {.count = 0};
+	int rc = cluster_names_read(estate_store(estate), &names, err);
+
+	for (size_t i = 0; rc == 0 && i < names.count; i++) {
+		const struct named_cluster *other = &names.at[i];
+		const size_t index = declared_find_cluster(plan, other->name);
+		char region[REGION_MAX + 1];
+
+		if (other->is_deleted || index == PLAN_NONE || plan->clusters[index].is_there)
+			continue;
+		rc = estate_region_of(estate, other->id, region, err);
+		if (rc == 0 && region[0] != '\0' && strcmp(region, plan->region) != 0)
+			rc = place_refuse_member(&plan->clusters[index].place, "name", err,
+			    "cluster %s in Region %s already has this name, but the file's Region "
+			    "defaults to %s. "
+			    "To use that cluster, add \"region\": \"%s\" at the top level of the "
+			    "file. "
+			    "To create another cluster, choose another name",
+			    other->id, region, plan->region, region);
+	}
+	cluster_names_done(&names);
+	return rc;
+}
+
 /* The following functions compare the declared users with the existing users. */
 
 static int match_user(const struct user_view *view, struct declared_user *user, struct error *err)
@@ -405,6 +436,8 @@ int apply_find(const struct lab *lab, struct lab_plan *plan, struct error *err)
 	struct client *client = NULL;
 	int rc = estate_each_cluster(lab->estate, match_cluster, &search, err);
 
+	if (rc == 0 && !plan->has_region)
+		rc = check_other_regions(lab->estate, plan, err);
 	for (size_t i = 0; rc == 0 && i < plan->n_clusters; i++) {
 		if (!plan->clusters[i].is_there)
 			rc = check_new_cluster(plan, &plan->clusters[i], err);

@@ -426,9 +426,7 @@ static int select_region(struct estate *estate, struct key_job *job, struct erro
 		return place_refuse_member(&key->place, "region", err,
 		    "the key's Region must match the key store's Region, which is %s",
 		    estate_chosen_region(estate));
-	if (estate_in_region(estate, key->region, &job->estate, err) != 0)
-		return place_blame(&key->place, "region", err);
-	return 0;
+	return estate_in_region(estate, key->region, &job->estate, err);
 }
 
 int apply_ensure_kms_key(

@@ -37,6 +37,7 @@ struct declared_kms_key {
 	struct place place, aliases_place;
 	const struct json *aliases, *tags;
 	const char *declared_id, *region, *spec, *usage, *description;
+	bool has_region; /* False if 'region' comes from the top level of the file. */
 	enum declared_flag enabled, rotation, multi_region;
 	uint64_t rotation_days;
 	struct declared_store *store;

@@ -48,7 +48,7 @@ static int create_cluster(
 	    .hsms = cluster->hsms,
 	    .password = &cluster->admin.password,
 	    .name = cluster->name,
-	    .vpc_id = apply_cluster_vpc(job->lab, job->plan),
+	    .vpc_id = apply_cluster_vpc(job->plan),
 	};
 	char backup_id[RESOURCE_ID_MAX + 1];
 	struct cluster_view view;

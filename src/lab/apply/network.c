@@ -11,10 +11,10 @@
 
 #include <string.h>
 
-const char *apply_cluster_vpc(const struct lab *lab, const struct lab_plan *plan)
+const char *apply_cluster_vpc(const struct lab_plan *plan)
 {
 	for (size_t i = plan->n_networks; i > 0; i--) {
-		if (strcmp(plan->networks[i - 1].region, estate_chosen_region(lab->estate)) == 0)
+		if (strcmp(plan->networks[i - 1].region, plan->region) == 0)
 			return plan->networks[i - 1].vpc_id;
 	}
 	return NULL;
@@ -65,7 +65,7 @@ static int declare_all(struct estate *estate, const struct lab_plan *plan, struc
 static int check_zones(const struct lab *lab, const struct lab_plan *plan, struct error *err)
 {
 	struct subnet_choice choice;
-	int rc = network_choose_subnets(lab->estate, apply_cluster_vpc(lab, plan), &choice, err);
+	int rc = network_choose_subnets(lab->estate, apply_cluster_vpc(plan), &choice, err);
 
 	for (size_t i = 0; rc == 0 && i < plan->kms->n_stores; i++) {
 		const struct declared_store *store = &plan->kms->stores[i];

@@ -32,9 +32,9 @@ MUST_CHECK int apply_read_networks(
 
 /*
  * Returns the ID of the VPC in which to create clusters. This is the last VPC that the 'localhsm
- * apply' file declares for the current Region. Returns NULL if there is none.
+ * apply' file declares for its Region. Returns NULL if there is none.
  */
-const char *apply_cluster_vpc(const struct lab *lab, const struct lab_plan *plan);
+const char *apply_cluster_vpc(const struct lab_plan *plan);
 /*
  * Checks that the declared networks don't conflict with existing ones. The declared clusters must
  * already have been matched with the existing clusters.

@@ -105,6 +105,8 @@ struct lab_plan {
 	struct json *document;
 	lab_variable_fn *variable; /* NULL: there are no variables */
 	struct place place, clusters_place, networks_place;
+	const char *region; /* The Region of the clusters, and the default for KMS keys. */
+	bool has_region;    /* True if the document specifies that Region. */
 	struct declared_network *networks; /* network.h */
 	size_t n_networks;
 	struct declared_cluster *clusters;
@@ -116,6 +118,9 @@ struct lab_plan {
 MUST_CHECK int apply_read_password(const struct lab_plan *plan, const struct place *place,
     const struct json *object, const char *member, const char *variable_member,
     struct secret *password, struct error *err);
+
+/* Checks the 'region' field of the object at 'place'. */
+MUST_CHECK int apply_check_region(const struct place *place, const char *region, struct error *err);
 
 /* Stores a JSON boolean as an enum declared_flag. For the take function of a struct json_field. */
 bool apply_take_flag(const struct json *value, void *flag);

@@ -266,7 +266,6 @@ static int read_members(const struct json *object, struct declared_kms_key *key,
 	    {"key-store", JSON_STRING, 0, JSON_NOWHERE},
 	};
 
-	key->region = estate_region_at(0);
 	key->spec = "SYMMETRIC_DEFAULT";
 	return place_read_object(&key->place, object, fields, ARRAY_LENGTH(fields), key, err);
 }
@@ -280,7 +279,11 @@ static int read_key(struct lab_plan *plan, const struct json *object, struct err
 
 	key->place = (struct place){.within = &kms->keys_place, .index = kms->n_keys++};
 	key->aliases_place = (struct place){.within = &key->place, .name = "aliases"};
+	key->region = plan->region;
+	key->has_region = json_member(object, "region") != NULL;
 	rc = read_members(object, key, err);
+	if (rc == 0)
+		rc = apply_check_region(&key->place, key->region, err);
 	if (rc == 0)
 		rc = check_aliases(kms, key, err);
 	if (rc == 0 && key->declared_id)

@@ -136,5 +136,11 @@ int apply_read_networks(struct lab_plan *plan, const struct json *array, struct 
 		return error_raise(err, ERR_MEMORY);
 	for (const struct json *at = json_first(array); rc == 0 && at; at = json_next(at))
 		rc = read_network(plan, at, err);
+	if (rc == 0 && plan->has_region && plan->n_networks > 0 && !apply_cluster_vpc(plan))
+		rc = place_refuse(&plan->networks_place, err,
+		    "none of the networks is in the file's Region, which is %s. Use Availability "
+		    "Zones "
+		    "such as %sa, or change the 'region' field",
+		    plan->region, plan->region);
 	return rc;
 }

@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "base/files.h"
+#include "base/region.h"
 #include "lab/apply/kms.h"
 #include "lab/apply/network.h"
 #include "localhsm/hsm-rules.h"
@@ -334,6 +335,14 @@ static int read_cluster(const struct lab_plan *plan, const struct json *value,
 	return rc;
 }
 
+int apply_check_region(const struct place *place, const char *region, struct error *err)
+{
+	if (region_index(region) >= 0)
+		return 0;
+	return place_refuse_member(place, "region", err,
+	    "there is no Region '%s'. Specify a Region such as us-east-1 or eu-west-1", region);
+}
+
 /* The following functions parse the top level of the JSON document. */
 
 static int read_clusters(struct lab_plan *plan, const struct json *array, struct error *err)
@@ -357,8 +366,18 @@ static int read_clusters(struct lab_plan *plan, const struct json *array, struct
 	return rc;
 }
 
+static int read_region(struct lab_plan *plan, struct error *err)
+{
+	const char *region = json_string(json_member(plan->document, "region"));
+
+	plan->has_region = region != NULL;
+	plan->region = region ? region : region_at(0);
+	return apply_check_region(&plan->place, plan->region, err);
+}
+
 static const struct json_field document_fields[] = {
     {"$schema", JSON_STRING, 0, JSON_NOWHERE},
+    {"region", JSON_STRING, 0, JSON_NOWHERE},
     {"networks", JSON_ARRAY, 0, JSON_NOWHERE, .max = PLAN_NETWORKS_MAX},
     {"clusters", JSON_ARRAY, 0, JSON_NOWHERE, .max = PLAN_CLUSTERS_MAX},
     {"kms", JSON_OBJECT, 0, JSON_NOWHERE},
@@ -386,6 +405,8 @@ static int read_document(
 	    &new_plan->place, document, document_fields, ARRAY_LENGTH(document_fields), NULL, err);
 	if (rc == 0 && !clusters && !networks && !kms)
 		rc = place_refuse(&new_plan->clusters_place, err, "this field is required");
+	if (rc == 0)
+		rc = read_region(new_plan, err);
 	if (rc == 0 && networks)
 		rc = apply_read_networks(new_plan, networks, err);
 	if (rc == 0 && clusters)
@@ -407,6 +428,15 @@ static bool is_stdin(const char *path)
 const char *lab_plan_name(const char *path)
 {
 	return is_stdin(path) ? STANDARD_INPUT : path;
+}
+
+const char *lab_plan_region(const struct lab_plan *plan)
+{
+	bool is_used = plan->n_clusters > 0 || apply_cluster_vpc(plan);
+
+	for (size_t i = 0; plan->kms && i < plan->kms->n_keys; i++)
+		is_used = is_used || !plan->kms->keys[i].has_region;
+	return is_used ? plan->region : NULL;
 }
 
 static int read_stdin(struct secret *text, struct error *err)
