@@ -98,6 +98,8 @@ const struct manual_section manual_sections[MANUAL_SECTIONS] = {
 	"- The pagination token that the AWS CLI returns with --max-items works only with the AWS "
 	"CLI. localhsm returns the service's token, which you can also pass to --next-token.\n"
 	"- The AWS CLI accepts zero and negative numbers for --max-items.\n"
+	"- The AWS CLI prints times in the local time zone, and follows the profile's "
+	"cli_timestamp_format setting. localhsm always prints times in UTC, in ISO 8601 format.\n"
 	"- On a terminal, the AWS CLI prints tables in color and starts a pager.\n"
 	"- The AWS CLI also supports --cli-input-yaml and --generate-cli-skeleton yaml-input.\n\n"
 	"localhsm accepts and ignores these options: --debug, --color, --no-verify-ssl, "

@@ -25,6 +25,7 @@
 #include "localhsm/host-places.h"
 #include "localhsm/server.h"
 #include "localhsm/waits.h"
+#include "localhsm/wrong-region.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -440,6 +441,15 @@ static void check_waits(const struct run *run, struct run_summary *summary)
 	}
 }
 
+static void check_region(const struct run *run, struct run_summary *summary)
+{
+	struct host *host = &((struct app *)run->context->app)->host;
+	struct error ignored = ERROR_INIT;
+
+	if (wrong_region_is_suspected() && host_open_estate(host, false, &ignored) == 0)
+		wrong_region_explain(host->estate, &summary->wrong_region);
+}
+
 /* Prints the diagnostics, and applies --fail-on to the exit status. */
 static void summarize(struct run *run)
 {
@@ -459,8 +469,10 @@ static void summarize(struct run *run)
 	if (summary.has_failed && run->child.exit_request == 0)
 		summary.expired = bytes_text(&run->expired);
 	check_waits(run, &summary);
+	check_region(run, &summary);
 	rc = run_summarize_diagnostics(&run->scratch, &summary, &failure);
 	bytes_done(&summary.pending);
+	bytes_done(&summary.wrong_region);
 	if (rc != 0 && (summary.has_failed || summary.fails_on_warning)) {
 		error_prefix(&failure,
 		    "Can't show the errors and warnings that were reported during the run");
@@ -595,6 +607,9 @@ const struct command command_run = {
 	"change-during-join reports a change to a user, a quorum value, or a mutual TLS setting "
 	"that a joining HSM missed, unless the script repeats the change after the HSM has "
 	"joined.\n\n"
+	"If all of the command's API requests went to Regions without resources, while another "
+	"Region has some, 'localhsm run' names those Regions. This note doesn't change the exit "
+	"status.\n\n"
 	"Unless you specify --network, the command runs in a network namespace that has only a "
 	"loopback interface. In that namespace, non-root users can't use sudo. If your estate is "
 	"stored in PostgreSQL, the command can connect to the database only through a Unix "

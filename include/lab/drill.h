@@ -374,6 +374,8 @@ struct drill {
 	/* The calls and commands in the baseline whose requests the drill can't inject faults into.
 	 */
 	struct drill_names untested;
+	/* If the baseline looked only in the wrong Regions and used no HSM, this text says so. */
+	const char *wrong_region;
 	unsigned limit_seconds;         /* The time limit for each run of the command. */
 	unsigned baseline_milliseconds; /* The duration of the first baseline run. */
 	/*

@@ -39,6 +39,7 @@ struct run_summary {
 	const char *expired;  /* One line for each expired item of the snapshot, or NULL. */
 	/* An operation that finished at once although it is asynchronous on AWS, or NULL. */
 	const char *untested_operation;
+	struct bytes wrong_region; /* The text from wrong_region_explain(), which can be empty. */
 	run_print_fn *print;
 	void *context;
 	size_t n_warnings; /* Output: the number of distinct warnings. */
@@ -60,6 +61,8 @@ MUST_CHECK int run_summarize_diagnostics(
  * It appends nothing if there was nothing to report, or if 'localhsm run' was killed.
  */
 void run_append_summary(const char *trial, struct bytes *out);
+/* Like run_append_summary(), but appends only the note about a wrong Region. */
+void run_append_wrong_region(const char *trial, struct bytes *out);
 /*
  * Passes the summary's reports of libraries from another version of localhsm to 'warn'. 'trial' is
  * the baseline's directory.

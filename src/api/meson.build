@@ -11,6 +11,7 @@ sources = files(
   'trail.c',
   'trail-input.c',
   'trail-read.c',
+  'wrong-region.c',
   'classic/client.c',
   'classic/config.c',
   'classic/hapg.c',

@@ -22,6 +22,7 @@
 #include "localhsm/estate.h"
 #include "localhsm/journal.h"
 #include "localhsm/waits.h"
+#include "localhsm/wrong-region.h"
 #include "store/rows/journal.h"
 #include "store/store.h"
 
@@ -196,8 +197,11 @@ static int call(struct estate *estate, const struct api_caller *caller,
 	if (rc != 0)
 		move_advice_to_hint(view, caller, err);
 	record.answer = *answer;
-	if (rc == 0 || error_class_of((enum error_code)rc) == CLASS_API)
+	if (rc == 0 || error_class_of((enum error_code)rc) == CLASS_API) {
 		trail_add(view, &record);
+		if (!caller->is_internal)
+			wrong_region_record(view, rc == 0 && !operation->is_read_only);
+	}
 	if (trial)
 		trial->end(&change, rc == 0);
 	if (rc != 0 || change.fault != TRIAL_LOST_ANSWER)

@@ -5,6 +5,7 @@
 # contains the long tests and others that take more than a few seconds. A test in the 'exhaustive' suite is never in
 # 'thorough', so .ci/run omits it. See "Exhaustive tests" in tests/README.md.
 feature_tests = {
+  'apply/regions': [],
   'apply/schema': ['thorough'],
   'audit/logs': ['thorough'],
   'audit/questions': [],
@@ -81,6 +82,7 @@ feature_tests = {
   'run/aws_substitute': [],
   'run/command': [],
   'run/isolation': [],
+  'run/regions': [],
   'run/scripts': [],
   'secrets/exposure': [],
   'shell/escaping': ['thorough'],

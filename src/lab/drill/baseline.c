@@ -251,6 +251,35 @@ static int await_next_second(const struct setup *setup, struct error *err)
 		   : error_raise(err, ERR_INTERRUPTED);
 }
 
+static bool has_hsm_request(const struct drill_change *requests, size_t count)
+{
+	for (size_t i = 0; i < count; i++) {
+		if (!requests[i].is_call)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * A command that looked only in the wrong Regions probably found nothing to do. If it used an HSM,
+ * it still has work to test, because clients reach their HSMs without a Region.
+ */
+static void check_region(const struct setup *setup, struct drill *drill)
+{
+	const bool has_used_hsm = has_hsm_request(drill->changes, drill->n_changes) ||
+				  has_hsm_request(drill->reads, drill->n_reads) ||
+				  drill->untested.count > 0;
+	struct bytes text = BYTES_INIT;
+	char path[PATH_MAX];
+
+	run_append_wrong_region(trial_path(setup, 0, "", path), &text);
+	if (text.len > 0 && has_used_hsm)
+		setup->request->warn(setup->request->warn_context, bytes_text(&text));
+	else if (text.len > 0)
+		drill->wrong_region = pool_text(setup->pool, bytes_text(&text));
+	bytes_done(&text);
+}
+
 int baseline_run(
     struct setup *setup, struct drill *drill, struct bytes *explanation, struct error *err)
 {
@@ -290,6 +319,8 @@ int baseline_run(
 		rc = check_baselines_match(setup, drill, explanation, err);
 	if (rc == 0)
 		rc = lapses_learn(setup, drill, err);
+	if (rc == 0)
+		check_region(setup, drill);
 	if (rc == 0)
 		rc = waits_learn(setup, drill, err);
 	return rc == 0 ? passwords_learn(setup, err) : rc;

@@ -29,6 +29,8 @@
 #define MISMATCHES_FILE "library-mismatches"
 /* This file, in a trial's directory, has the summary that 'localhsm run' would have printed. */
 #define SUMMARY_FILE "run-summary"
+/* This file, in a trial's directory, exists if the command looked only in the wrong Regions. */
+#define WRONG_REGION_FILE "wrong-region"
 #define LABEL "localhsm run"
 #define ERRORS_SHOWN 15
 /*
@@ -653,6 +655,18 @@ static void save_mismatches_for_drill(const struct group_list *mismatches)
 	(void)fclose(file);
 }
 
+static void report_wrong_region(struct summary *summary)
+{
+	const char *text = bytes_text(&summary->request->wrong_region);
+	FILE *file = text[0] != '\0' ? open_in_trial(WRONG_REGION_FILE, "we") : NULL;
+
+	print_sentences(summary, "\n" LABEL, text);
+	if (!file)
+		return;
+	(void)fputs(text, file);
+	(void)fclose(file);
+}
+
 void run_relay_mismatches(
     const char *trial, void (*warn)(void *context, const char *text), void *context)
 {
@@ -667,13 +681,23 @@ void run_relay_mismatches(
 	bytes_done(&text);
 }
 
-void run_append_summary(const char *trial, struct bytes *out)
+static void append_from_trial(const char *trial, const char *name, struct bytes *out)
 {
 	struct bytes text = BYTES_INIT;
 
-	if (read_from_trial(trial, SUMMARY_FILE, &text))
+	if (read_from_trial(trial, name, &text))
 		bytes_append_text(out, bytes_text(&text));
 	bytes_done(&text);
+}
+
+void run_append_summary(const char *trial, struct bytes *out)
+{
+	append_from_trial(trial, SUMMARY_FILE, out);
+}
+
+void run_append_wrong_region(const char *trial, struct bytes *out)
+{
+	append_from_trial(trial, WRONG_REGION_FILE, out);
 }
 
 int run_summarize_diagnostics(
@@ -689,6 +713,7 @@ int run_summarize_diagnostics(
 		request->n_warnings = summary.warnings.count;
 		if (summary.errors.count + summary.notes.count > 0)
 			explain_failure(&summary);
+		report_wrong_region(&summary);
 		print_expired(&summary);
 		print_waits(&summary);
 		if (request->n_warnings > 0)

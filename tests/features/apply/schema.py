@@ -148,6 +148,7 @@ NETWORK_BOTH_REFUSE = (
     *(("networks.0.vpc-id", value, "networks[0].vpc-id")
       for value in (GONE, "", "vpc-1234567", "vpc-" + "1" * 18, "vpc-12345678 x", "sg-12345678")),
     ("networks.0.security-group", "default", "networks[0].security-group"),
+    ("region", 1, "region"),
     ("networks.0.region", "us-east-1", "networks[0].region"),
     *(("networks.0.subnets", value, "networks[0].subnets") for value in (GONE, [], [{}] * 201)),
     ("networks.0.subnets.1", "subnet-12345678", "networks[0].subnets[1]"),

@@ -80,7 +80,7 @@ bool drill_passes(const struct drill_view *view)
 		return false;
 	return view->fail_on == DRILL_VERDICTS ||
 	       (count_at_least(view->drill, view->fail_on) == 0 && has_injected_fault(view) &&
-		   drill_count_untested(view->drill) == 0);
+		   drill_count_untested(view->drill) == 0 && !view->drill->wrong_region);
 }
 
 enum finding {
@@ -145,6 +145,9 @@ static void append_failure(const struct drill_view *view, struct bytes *out)
 	if (count_at_least(view->drill, view->fail_on) > 0) {
 		describe_trials(drill, "failed", view->fail_on, out);
 		bytes_append_char(out, '.');
+	} else if (drill->wrong_region) {
+		bytes_append_text(out,
+		    "Drill failed: the command found no resources, so its work was not tested.");
 	} else if (!has_injected_fault(view)) {
 		bytes_append_text(out, "Drill failed: no faults could be injected into the "
 				       "command's requests, so the command was not tested.");
@@ -186,13 +189,15 @@ bool drill_has_warnings(const struct drill_view *view)
 {
 	return view->drill->has_untested_waits || count_lacking_login(view->drill) > 0 ||
 	       find_untested_recovery(view->drill) || scenario_find_lockout(view->drill) ||
-	       scenario_hides_failures(view->drill);
+	       scenario_hides_failures(view->drill) || view->drill->wrong_region;
 }
 
 static void append_warnings(const struct drill_view *view, struct bytes *out)
 {
 	const struct drill_trial *untested = find_untested_recovery(view->drill);
 
+	if (view->drill->wrong_region)
+		bytes_append_format(out, " %s", view->drill->wrong_region);
 	if (view->drill->has_untested_waits)
 		bytes_append_text(out, " " DRILL_WAITS_UNTESTED);
 	if (count_lacking_login(view->drill) > 0)

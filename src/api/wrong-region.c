@@ -1,0 +1,166 @@
+/* Compares the Regions of a command's API requests with the Regions that have resources. */
+#include "localhsm/wrong-region.h"
+
+#include "base/bytes.h"
+#include "base/descriptor.h"
+#include "base/diagnostic.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "base/region.h"
+#include "store/rows/estate.h"
+#include "store/rows/luna.h"
+#include "store/rows/summary.h"
+
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+/* This marker means that a request found resources. Any other is named after an empty Region. */
+#define FOUND_RESOURCES "found-resources"
+
+static const char *marker_path(const char *name, char path[PATH_MAX])
+{
+	const char *prefix = diagnostic_path();
+
+	return prefix && snprintf(path, PATH_MAX, "%s.%s", prefix, name) < PATH_MAX ? path : "";
+}
+
+static bool has_marker(const char *name)
+{
+	char path[PATH_MAX];
+
+	return file_exists(marker_path(name, path));
+}
+
+static int find_cloudhsm(struct store *store, const char *region, bool *found, struct error *err)
+{
+	struct cluster_row *clusters = NULL;
+	struct backup_row *backups = NULL;
+	size_t n_clusters = 0, n_backups = 0;
+	int rc = store_cluster_list(store, &clusters, &n_clusters, err);
+
+	if (rc == 0)
+		rc = store_backup_list(store, &backups, &n_backups, err);
+	for (size_t i = 0; i < n_clusters; i++)
+		*found |=
+		    clusters[i].state != CLUSTER_DELETED && strcmp(clusters[i].region, region) == 0;
+	for (size_t i = 0; i < n_backups; i++)
+		*found |=
+		    backups[i].state != BACKUP_DELETED && strcmp(backups[i].region, region) == 0;
+	cluster_rows_free(clusters, n_clusters);
+	free(backups);
+	return rc;
+}
+
+static int find_kms(struct store *store, const char *region, bool *found, struct error *err)
+{
+	struct kms_region_row *rows = NULL;
+	size_t count = 0;
+	const int rc = store_kms_regions(store, &rows, &count, err);
+
+	for (size_t i = 0; i < count; i++)
+		*found |= strcmp(rows[i].region, region) == 0;
+	free(rows);
+	return rc;
+}
+
+static int find_classic(struct store *store, const char *region, bool *found, struct error *err)
+{
+	int rc = 0;
+
+	for (enum luna_kind kind = LUNA_ROW_API_HSM; rc == 0 && kind <= LUNA_ROW_API_CLIENT;
+	     kind++) {
+		struct luna_row *rows = NULL;
+		size_t count = 0;
+
+		rc = store_luna_list(store, kind, 0, &rows, &count, err);
+		/* A row's name is its ARN. */
+		for (size_t i = 0; i < count; i++)
+			*found |= strstr(rows[i].name, region) != NULL;
+		luna_rows_free(rows, count);
+	}
+	return rc;
+}
+
+static int find_resources(struct estate *estate, const char *region, bool *found)
+{
+	struct store *store = estate_store(estate);
+	struct error ignored = ERROR_INIT;
+	int rc = store_begin_read(store, &ignored);
+
+	*found = false;
+	if (rc != 0)
+		return rc;
+	rc = find_cloudhsm(store, region, found, &ignored);
+	if (rc == 0 && !*found)
+		rc = find_kms(store, region, found, &ignored);
+	if (rc == 0 && !*found)
+		rc = find_classic(store, region, found, &ignored);
+	store_end_read(store);
+	return rc;
+}
+
+void wrong_region_record(struct estate *estate, bool has_made_change)
+{
+	const char *region = estate_chosen_region(estate);
+	/* A change counts even if it deleted the Region's last resource. */
+	bool found = has_made_change;
+	char path[PATH_MAX];
+
+	if (!diagnostic_path() || has_marker(FOUND_RESOURCES))
+		return;
+	if (found || find_resources(estate, region, &found) == 0)
+		descriptor_close(
+		    descriptor_open(marker_path(found ? FOUND_RESOURCES : region, path),
+			O_WRONLY | O_CREAT, S_IRUSR | S_IWUSR));
+}
+
+bool wrong_region_is_suspected(void)
+{
+	for (size_t i = 0; region_at(i); i++) {
+		if (has_marker(region_at(i)))
+			return !has_marker(FOUND_RESOURCES);
+	}
+	return false;
+}
+
+static void append_item(struct bytes *list, const char *region)
+{
+	bytes_append_format(list, "%s%s", list->len > 0 ? " and " : "", region);
+}
+
+void wrong_region_explain(struct estate *estate, struct bytes *text)
+{
+	struct bytes requested = BYTES_INIT, occupied = BYTES_INIT;
+	const char *region, *suggested = NULL;
+	bool is_wrong = true;
+
+	for (size_t i = 0; is_wrong && (region = region_at(i)) != NULL; i++) {
+		const bool is_requested = has_marker(region);
+		bool found;
+
+		/* Commands such as 'localhsm up' create resources without an API request. */
+		is_wrong = find_resources(estate, region, &found) == 0 && !(found && is_requested);
+		if (is_requested)
+			append_item(&requested, region);
+		if (found)
+			append_item(&occupied, region);
+		if (found && !suggested)
+			suggested = region;
+	}
+	if (is_wrong && suggested)
+		bytes_append_format(text,
+		    "All of the command's API requests went to %s, where the estate has no "
+		    "resources. "
+		    "The estate's resources are in %s. Set AWS_REGION and AWS_DEFAULT_REGION to "
+		    "%s, or "
+		    "change the Region that the command specifies. If the resources come from an "
+		    "estate "
+		    "file, you can set its top-level 'region' field instead.",
+		    bytes_text(&requested), bytes_text(&occupied), suggested);
+	bytes_done(&requested);
+	bytes_done(&occupied);
+}
