@@ -14,7 +14,7 @@ NETWORK = {"vpc-id": "vpc-0a1b2c3d", "subnets": [
 
 class RegionsTest(LabTest):
     def setUp(self):
-        self.estate = self.lab.estate("empty")
+        self.estate = lab.Estate(self.lab, self.id())
         recipes.fast(self.estate)
 
     def apply(self, document, check=True, **env):
