@@ -17,7 +17,8 @@ PAGE = "docs/parity.md"
 # The names under which the recipe's blocks are saved, in the order of the page.
 BLOCKS = "prepare", "cluster", "hsm", "activate", "configure", "record", "key", "outage", "delete"
 # sudo runs localhsm's configure programs, and turns the firewall rule into a fault. aws reports a failure after the
-# operation in $FAIL_AFTER, which makes a block fail while that operation is in progress.
+# operation in $FAIL_AFTER, which makes a block fail while that operation is in progress. With $NO_WAIT, a
+# call of sleep fails the test.
 STAND_INS = {
     "sudo": """case "$1 $2" in
         'iptables -I') localhsm fault set --kind unreachable --cluster-id "$(cat cluster-id)" ;;
@@ -25,7 +26,8 @@ STAND_INS = {
         *) "${1#/opt/cloudhsm/bin/}" "${@:2}" ;;
         esac""",
     "aws": 'PATH=${PATH#*:}; aws "$@" && [[ $2 != "$FAIL_AFTER" ]]',
-    "sleep": '[[ $1 == 10 ]] || localhsm clock advance --by "$1s" >/dev/null',
+    "sleep": """[[ -z $NO_WAIT ]] || { touch ~/waited; exit 1; }
+        [[ $1 == 10 ]] || localhsm clock advance --by "$1s" >/dev/null""",
 }
 SESSION = f"""set -eu
 export HOME=$PWD PATH=$PWD/bin:$PATH probe_region=us-east-1 probe_subnet=subnet-0000000000000001a
@@ -62,6 +64,7 @@ class RecipeTest(LabTest):
         """Runs the commands, and checks that the other cluster is unchanged. Returns the new clusters and backups."""
         self.estate.lab_command("run", "--strict", "--lag", "short", "--", "bash", "-c", SESSION, "bash", commands,
                                 env={"MODULE": os.environ["LOCALHSM_TEST_PKCS11"]}, timeout=600)
+        self.assertFalse(os.path.exists(self.estate.path("waited")), "a block waited for a state that can't come")
         created = []
         for kind in "clusters", "backups":
             before, after = (json.loads(self.estate.read(f"{time}-{kind}")) for time in ("before", "after"))
@@ -101,7 +104,15 @@ class RecipeTest(LabTest):
             (. localhsm-probe/common.sh; field_is '.Hsms | length' 1)
             FAIL_AFTER=initialize-cluster fails activate
             steps activate activate
+            NO_WAIT=1 steps cluster hsm
             delete""")
+
+    def test_starting_again_after_the_deletion(self):
+        self.follow_and_delete("""steps prepare cluster
+            delete
+            for block in cluster hsm activate; do NO_WAIT=1 fails $block; done
+            mv localhsm-probe localhsm-probe.1
+            steps prepare cluster""")
 
     def test_deletion_fails_if_the_cluster_is_not_found(self):
         self.follow_and_delete("""steps prepare cluster
