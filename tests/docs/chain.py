@@ -4,8 +4,8 @@
 usage: chain.py PAGE BLOCKS_NOT_RUN [PAGE BLOCKS_NOT_RUN]...
 
 Nothing is cleaned up between the guides. Each must begin with markdown.OPENING, and must leave the README's estate,
-client configuration, and files unchanged. A guide may extend PATH, but may change no other environment variable or
-shell setting that the opening doesn't reset, because that could break a guide that isn't in this chain.
+client configuration, and files unchanged. A guide may extend PATH and no_proxy, but may change no other environment
+variable or shell setting that the opening doesn't reset, because that could break a guide that isn't in this chain.
 
 With LOCALHSM_TEST_FULL_SIZE=1, the guides also run in reverse order, in zsh, and without the README.
 """
@@ -21,14 +21,14 @@ README = "README.md"
 CLEANUP = re.compile(r"(?:^|[;&|] *)(?:cd|export|unalias|unset)\s|\blocalhsm (?:destroy|down|leave)\b")
 REMEMBER = """readers_directory=$PWD
 readers_state() {
-  env | grep -Ev -e '^(_|PATH|PWD|OLDPWD|AWS_REGION|HSM_USER|HSM_PASSWORD)=' \\
+  env | grep -Ev -e '^(_|PATH|PWD|OLDPWD|no_proxy|NO_PROXY|AWS_REGION|HSM_USER|HSM_PASSWORD)=' \\
     -e '^(LOCALHSM|CLOUDHSM|DESTINATION_CLOUDHSM)_' | sort
   alias
   umask
   set +o
   jobs -r
   for program_name in aws cloudhsm-cli configure-cli localhsm openssl; do command -v $program_name || :; done
-  cksum "$readers_directory"/* ~/.local/state/localhsm/client/etc/*
+  cksum "$readers_directory"/* "$XDG_STATE_HOME"/localhsm/client/etc/*
   as_reader localhsm status | jq '.data | {clusters, kms, clock, settings, appliances}'
 }
 as_reader() {

@@ -3,7 +3,7 @@
 checks that the README's key is still usable.
 
 Prose before the first block is skipped, because the reader hasn't installed the programs yet. The test uses zsh, and a
-home directory in which an earlier estate was destroyed. chain.py runs the README's blocks in an empty home directory.
+home directory in which an earlier estate was destroyed. chain.py runs the README's blocks in a new home directory.
 
 It also checks the README's figures against the lists that the tests behind those figures run.
 """

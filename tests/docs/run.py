@@ -4,9 +4,9 @@
 usage: run.py PAGE BLOCKS_NOT_RUN [SHELL]
 
 The session imitates a reader who has just installed the package. It belongs to an ordinary user, even if root starts
-the test, and has the programs in its PATH, an empty home directory, and an empty working directory. SHELL defaults to
-bash, and the test is skipped if that shell isn't installed. BLOCKS_NOT_RUN is the expected number of blocks marked
-"not run" (see markdown.py).
+the test, and has the programs in its PATH and an empty working directory. Like an AWS operator, the reader has a
+profile, a proxy, and XDG directories. SHELL defaults to bash, and the test is skipped if that shell isn't installed.
+BLOCKS_NOT_RUN is the expected number of blocks marked "not run" (see markdown.py).
 
 bash is interactive, and reads the commands from its standard input. As with pasted text, history expansion applies, and
 a command that reads its standard input consumes the lines that follow. The session has no terminal.
@@ -17,6 +17,7 @@ import os
 import pathlib
 import re
 import shutil
+import socket
 import stat
 import subprocess
 import sys
@@ -46,6 +47,11 @@ NETWORK_WARNING = re.compile(r"(?m)^Warning: The command can reach the network, 
 # Each call of the AWS CLI takes most of a second, so only sessions that include one of these pages use it. The others
 # use the substitute that 'localhsm run' supplies on a host without the AWS CLI, unless LOCALHSM_TEST_FULL_SIZE is 1.
 WITH_AWS_CLI = {"docs/aws.md", "docs/scripts.md"}
+AWS_CONFIG = """[profile ops]
+region = eu-west-1
+output = table
+cli_binary_format = raw-in-base64-out
+"""
 
 
 def script(blocks):
@@ -114,13 +120,17 @@ def create_reader(top):
         # A sanitizer reads its suppressions from the checkout, to which another user may have no access.
         if not sanitizers.RUNTIME:
             prefix = postgres.give_away(top / name)
+    (top / "home/.aws").mkdir()
+    (top / "home/.aws/config").write_text(AWS_CONFIG, encoding="utf-8")
     return prefix
 
 
-def readers_environment(top):
+def readers_environment(top, proxy_port):
     environment = sanitizers.inherited() | unavailable.inherited() | openssl_directories(top)
     environment |= {"PATH": f"{top}/bin:{os.environ['PATH']}", "HOME": f"{top}/home", "TMPDIR": f"{top}/tmp",
-                    "LC_ALL": "C.UTF-8", "PS1": "", "PS2": ""}
+                    "LC_ALL": "C.UTF-8", "PS1": "", "PS2": "", "AWS_PROFILE": "ops"}
+    environment |= dict.fromkeys(("http_proxy", "https_proxy"), f"http://127.0.0.1:{proxy_port}")
+    environment |= {f"XDG_{kind.upper()}_HOME": f"{top}/home/{kind}" for kind in ("cache", "config", "data", "state")}
     # The reader may be unable to write to the other tests' cache of primes, or to the counters of a coverage build.
     if environment.get("LOCALHSM_TEST_CRYPTO"):
         environment["LOCALHSM_TEST_CRYPTO"] = f"{top}/crypto"
@@ -150,8 +160,11 @@ def run(shell, text, substitutes_aws=False):
         typed.write_text(adapt(text, top), encoding="utf-8")
         options, source = (["--norc", "--noediting", "-i"], typed) if shell == "bash" else ([typed], os.devnull)
         # Capture the output in a file. If a failed page left a server running, the server would keep a pipe open.
-        with open(source, "rb") as commands, tempfile.TemporaryFile("a+b") as output:
-            subprocess.run([*create_reader(top), shell, *options], cwd=top / "work", env=readers_environment(top),
+        with open(source, "rb") as commands, tempfile.TemporaryFile("a+b") as output, socket.socket() as proxy:
+            # The socket reserves a port but doesn't listen, so every request to the proxy is refused.
+            proxy.bind(("127.0.0.1", 0))
+            environment = readers_environment(top, proxy.getsockname()[1])
+            subprocess.run([*create_reader(top), shell, *options], cwd=top / "work", env=environment,
                            stdin=commands, stdout=output, stderr=subprocess.STDOUT, start_new_session=True, check=False)
             output.seek(0)
             printed = output.read().decode().replace(f"{top}/home", HOME_OF_THE_PAGE)
@@ -244,8 +257,9 @@ def markup_faults(page, not_run):
     to_run = runnable(page)
     faults = [f"{block.place}: a block of '{block.language}' is not run, and has no comment that says why"
               for block in to_run if block.language not in ("sh", "console")]
+    pasted = [block for block in markdown.blocks(page) if block.language in ("sh", "console")]
     faults += [f"{block.place}: a comment, which an interactive zsh takes for words of the command"
-               for block in to_run if not block.is_file and COMMENT.search("\n".join(block.lines))]
+               for block in pasted if not block.is_file and COMMENT.search("\n".join(block.lines))]
     faults += [f"{block.place}: a tab, which starts completion when it is pasted"
                for block in to_run if not block.is_file and "\t" in script([block])]
     left = len(markdown.blocks(page)) - len(to_run)
