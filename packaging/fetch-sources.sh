@@ -45,7 +45,7 @@ sources=$(lgpl_sources "$state/licenses")
 [ -n "$sources" ] || fail "The file licenses/NOTICE in $1 lists no Debian source package of an LGPL library."
 
 mkdir "$state/$name"
-cd "$state/$name"
+CDPATH='' cd -- "$state/$name"
 write_sources deb-src bookworm target=Sources ||
 	fail "apt has no package list from a Debian 12 mirror. Run this script on Debian 12, after 'apt-get update'."
 private_apt update || fail "Could not download and verify Debian's list of source packages."

@@ -59,7 +59,7 @@ add_private_libraries() {
 # Copies the licenses from the jar, which links the same static libraries as the programs.
 add_jar_licenses() {
 	jar_licenses=META-INF/licenses/localhsm
-	(cd "$scratch" && jar --extract --file "$prefix"/java/*.jar native "$jar_licenses")
+	(CDPATH='' cd -- "$scratch" && jar --extract --file "$prefix"/java/*.jar native "$jar_licenses")
 	cp -- "$scratch/$jar_licenses"/* "$licenses/"
 	# Remove cJSON's entry from NOTICE, because add_private_libraries adds it again.
 	sed -i '/^libcjson/d' "$licenses/NOTICE"

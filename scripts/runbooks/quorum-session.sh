@@ -1,7 +1,7 @@
 # This file defines helper functions for the quorum examples. The functions keep a cloudhsm-cli session open, and sign
 # quorum tokens. Source this file from bash, with localhsm on the PATH.
 # shellcheck shell=bash
-scripts=$(cd -- "$(dirname -- "$0")/.." && pwd)
+scripts=$(CDPATH='' cd -- "$(dirname -- "$0")/.." && pwd)
 # shellcheck source=scripts/runbooks/runbook.sh
 . "$(dirname -- "$0")/runbook.sh"
 

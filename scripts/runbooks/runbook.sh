@@ -15,7 +15,7 @@ PATH=$(dirname -- "$(realpath -- "$localhsm")"):$PATH
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-cd "$work"
+CDPATH='' cd -- "$work"
 # "localhsm drill" sets LOCALHSM_TRIAL, and provides its own estate. Keep that estate, because the drill
 # can't inject failures into any other.
 [ -n "${LOCALHSM_TRIAL-}" ] || export LOCALHSM_HOME="$work/estate"

@@ -7,7 +7,7 @@
 one_request='curl -fsS --cacert trusted.crt --unix-socket s.sock https://localhost/'
 
 milliseconds() {
-	date +%s%3N
+	echo $(($(date +%s%N) / 1000000))
 }
 
 [ "$(id -u)" -ne 0 ] || localhsm set access --group www-data >/dev/null

@@ -52,7 +52,8 @@ step 'runbooks find configure and sign-token, with only a link to localhsm on th
 mkdir "$lab/path"
 ln -s ../opt/cloudhsm/bin/localhsm "$lab/path/"
 for name in sdk3-custodian quorum; do
-	PATH=$lab/path:$PATH "$lab/opt/cloudhsm/share/localhsm/runbooks/$name.sh"
+	# With CDPATH and a relative path, a plain cd would print the directory.
+	(cd "$lab/opt/cloudhsm/share/localhsm" && CDPATH=. PATH=$lab/path:$PATH "runbooks/$name.sh")
 done
 
 step "the examples' session helper fails after a usage error"

@@ -442,7 +442,9 @@ class CollectTest(Case):
         self.assertEqual(cluster["BackupRetentionPolicy"]["Value"], "90")
 
     def test_mask_reports_files_left_by_earlier_runs(self):
-        self.assertGap(self.collect("--mask lists", ALICE), "cluster/keys.json: this run didn't write this file")
+        os.makedirs(self.estate.path("elsewhere/lists"))
+        result = self.collect("--mask lists", ALICE, shell="env CDPATH=elsewhere sh")
+        self.assertGap(result, "cluster/keys.json: this run didn't write this file")
         self.assertWhole(self.collect("--mask lists"))
 
 

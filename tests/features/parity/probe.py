@@ -9,6 +9,7 @@ import json
 import os
 import pathlib
 import subprocess
+import time
 import unittest
 
 import lab
@@ -65,6 +66,9 @@ def recipe_empty(estate, *options):
 
 recipes.RECIPES["empty"] = recipe_empty
 recipes.RECIPES["empty_single"] = lambda estate: recipe_empty(estate, "--mode", "NON_FIPS", "--hsms", "1")
+
+# The date command of uutils 0.8 ignores the width in %3N.
+UUTILS_DATE = '#!/bin/bash\nPATH=${PATH#*:}\nexec date "${@//3N/N}"\n'
 
 
 class Case(LabTest):
@@ -230,7 +234,10 @@ class Recording(Case):
     def test_level_1_on_a_cluster_in_use(self):
         self.begin(f"create mallory crypto-user; create data crypto-user; {LEAVE_KEY}")
         before = self.lists()
+        os.chmod(self.estate.write("bin/date", UUTILS_DATE), 0o700)
+        start = time.time()
         self.assertKeepsSecrets()
+        self.assertTrue(0 < sum(step["ms"] for step in self.steps.values()) <= (time.time() - start) * 1000)
         self.assertEqual((self.lists(), self.records[0]["level"], self.blocked()), (before, 1, []))
         self.assertEqual([each["username"] for each in json.loads(self.steps["user-list"]["out"])["data"]["users"]],
                          ["admin", "lhprobe_old", "app_user"])

@@ -153,6 +153,8 @@ bool plan_is_unedited_script(const struct bytes *script)
 	    "350ec73e6f0a8ceb6032c52e56bbfec849be23db062c3088654df527d9178469",
 	    /* Digest of scripts/collect in versions 0.6.0 to 0.8.0. */
 	    "868dda84cb555cf9bfae95dcd2143a6996cba54ee72b252e0d66c27eb0496030",
+	    /* Digest of scripts/collect in version 0.9.0. */
+	    "2e2b589f6e2db40ac5bcf683d71e2c3d88a7228efc20edfd71f53cb23ac0bcb4",
 	};
 	bool found = has_valid_checksum_line(script);
 
