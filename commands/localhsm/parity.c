@@ -10,6 +10,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/files.h"
+#include "base/sandbox.h"
 #include "cli/args.h"
 #include "cli/interrupt.h"
 #include "cli/reply.h"
@@ -141,8 +142,12 @@ static int raise_probe_error(const struct scratch *scratch, int status, struct e
 		last = last ? last + 1 : bytes_text(&log);
 	}
 	error_raisef(err, ERR_RUN,
-	    "Can't rerun the recorded commands on a temporary localhsm cluster. The probe script "
+	    "Can't rerun the recorded commands on a temporary localhsm cluster.%s The probe script "
 	    "exited with status %d. Its last message was: %s",
+	    sandbox_state() == SANDBOX_NONE
+		? ""
+		: " Run 'localhsm parity' outside 'localhsm run' and 'localhsm drill', "
+		  "because it creates its own temporary estate.",
 	    status, last);
 	bytes_done(&log);
 	return ERR_RUN;

@@ -10,12 +10,16 @@ exec </dev/null >/dev/null 2>log
 export TMPDIR="$1" HOME="$1" HOSTNAME=localhost USER=root SUDO_USER=root
 password='Passw0rd!'
 
-localhsm set quota-hsms --number "$4"
-localhsm up --hsm-type "$2" --mode "$3" --hsms "$4" --admin-password "$password" >cluster.json ||
-	{ jq -r .data cluster.json >&2 && exit 1; }
-cluster=$(jq -r '.data["cluster-id"]' cluster.json)
+# set_up ARGUMENT...: runs localhsm, and saves its response. An error is part of that response, so copy it to the log.
+set_up() {
+	localhsm "$@" >response.json || { jq -r .data response.json >&2 && exit 1; }
+}
+
+set_up set quota-hsms --number "$4"
+set_up up --hsm-type "$2" --mode "$3" --hsms "$4" --admin-password "$password"
+cluster=$(jq -r '.data["cluster-id"]' response.json)
 "$5" || configure-cli --disable-key-availability-check
-localhsm set journal on
+set_up set journal on
 
 if [ "$6" = 1 ]; then
 	exec bash probe --cluster-id "$cluster" >recording.jsonl

@@ -161,6 +161,14 @@ class ParityTest(LabTest):
         self.assertRefused(result, "Can't rerun the recorded commands on a temporary localhsm cluster. The probe "
                                    "script exited with status 7. Its last message was: jq: broken")
 
+    def test_failed_setup_is_reported_with_its_reason(self):
+        os.mkdir(self.estate.path("bin"))
+        wrapper = f'#!/bin/sh\nLOCALHSM_HOME=/dev/null/estate exec {shutil.which("bash")} "$@"\n'
+        os.chmod(self.estate.write("bin/bash", wrapper), 0o755)
+        result = parity(self.estate, self.text,
+                        env={"PATH": f"{self.estate.path('bin')}:{self.estate.environment()['PATH']}"})
+        self.assertRegex(result.data, "Its last message was: .*/dev/null/estate")
+
     def test_recorded_text_is_escaped_and_truncated(self):
         odd = "\x1b[2J\x9b\u202e`|\n# $(touch ran)"
         recording = self.recording
