@@ -71,8 +71,10 @@ class CertificateAuthority:
             self._report.finding(Level.STOP, "The key in --ca-key doesn't match the certificate in --ca-cert. Specify "
                                  "a certificate and a private key that belong to the same CA.")
             return
+        # OpenSSL would treat a certificate that has the CA's own subject as self-signed, and reject it.
+        subject = f"/CN=Test {secrets.token_hex(8)}"
         try:
-            request = self._signer.openssl(self.key, "req", "-new", "-key", str(self.key), "-subj", "/CN=Test")
+            request = self._signer.openssl(self.key, "req", "-new", "-key", str(self.key), "-subj", subject)
             self._host.output("openssl", "verify", "-CAfile", str(self.certificate), str(self._issue(request)))
         except Failure as failure:
             self._report.finding(Level.STOP, f"The CA in --ca-cert can't issue a valid certificate. {failure} Specify "

@@ -124,7 +124,7 @@ class ClusterTest(Case):
         self.assertRegex(result.stdout, r"(?s)\+ Other user +gone \(admin\): AN ADMIN.*Migration stopped")
 
     def test_the_ca_is_inherited_and_read_back_and_its_private_key_stays_in_its_file(self):
-        self.estate.shell(f"{MAKE_CAS}; cat ca.key ca.crt >both.pem")
+        self.estate.shell(MAKE_CAS.replace("/CN=$name", "/CN=test") + "; cat ca.key ca.crt >both.pem")
         self.make_plan("--to", "cluster", "--unrelated", *ONE_KEY)
         options = "--ca-cert", "both.pem", "--ca-key", "both.pem"
         self.kill_at("create-hsm", *options, *approval(self.migrate("--preflight", *options)))
