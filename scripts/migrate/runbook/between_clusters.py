@@ -14,7 +14,7 @@ from .copying import CopyingRoute
 from .destination_checks import DestinationCheck
 from .errors import Failure, Fatal, UsageError
 from .labels import check_labels
-from .new_cluster import CREATION_COMMANDS, NewCluster, Quotas, record_cluster_id
+from .new_cluster import CREATION_COMMANDS, NewCluster, Quotas, find_created_cluster, record_cluster_id
 from .password_commands import PasswordCommands
 from .preflight import check_read_permission
 from .protection import compare_mtls, report_lower_quorum_values, report_missing_mfa
@@ -80,6 +80,9 @@ class ClusterRoute(CopyingRoute):
         for name in self.destination_check.unconfirmed_admins(self.creates_cluster):
             yield "Other user", (f"{name} (admin): UNCONFIRMED, because no login shows that this is the source's admin "
                                  "of that name, and an admin can reset any password")
+
+    def find_created_cluster(self) -> str:
+        return find_created_cluster(self.aws, self.plan.destination.region, self.progress)
 
     def existing_admins(self) -> Collection[str]:
         return [name for name in self.destination_check.unconfirmed_admins(self.creates_cluster)

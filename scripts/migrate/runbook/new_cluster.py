@@ -82,6 +82,20 @@ def record_cluster_id(cluster: Cluster, plan: Plan, options: Options) -> None:
         write_durably(path, f"{cluster.id}\n")
 
 
+def own_tag(progress: Progress) -> str:
+    return f"{progress.marker}-{progress.token}"
+
+
+def find_created_cluster(aws: Aws, region: str, progress: Progress) -> str:
+    """Asks AWS, because a run can be killed before it saves the new cluster's ID, and the cluster can be deleted."""
+    try:
+        clusters = [cluster for cluster in aws.list_clusters(region) if not cluster.state.startswith("DELETE")]
+    except Failure as failure:
+        raise Fatal(f"Can't tell whether an earlier run created a cluster in {region}. {failure}") from None
+    return next((cluster.id for cluster in clusters
+                 if cluster.id == progress.read(CLUSTER_ID) or (TAG, own_tag(progress)) in cluster.tags), "")
+
+
 class NewCluster:
     def __init__(self, cluster: Cluster, source: Cluster, plan: Plan, options: Options, progress: Progress,
                  ledger: Ledger, aws: Aws, waiter: Waiter, report: Report) -> None:
@@ -92,7 +106,7 @@ class NewCluster:
         self._plan = plan
         self._options = options
         self._progress = progress
-        self._tag = f"{progress.marker}-{progress.token}"
+        self._tag = own_tag(progress)
         self._ledger = ledger
         self._aws = aws
         self._waiter = waiter

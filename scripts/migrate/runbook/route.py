@@ -86,7 +86,8 @@ class BaseRoute(abc.ABC):
         self.progress = Progress(self.plan, self.options, self.source.description.certificate)
         if self.options.mode == "rehearsal":
             notice_loaded_snapshot(self.progress, self.host, self.waiter.now())
-        self.terms = Terms(self.plan, self.options, setup.kept_options, self.progress, self.host.scratch, self.report)
+        self.terms = Terms(self.plan, self.options, setup.kept_options, self.progress, self.host.scratch, self.report,
+                           self.find_created_cluster)
         self.options = self.terms.options
         self.ledger = Ledger(self.plan, self.options, self.progress, self.report, self.destination_id,
                              self.source.find_key)
@@ -139,6 +140,10 @@ class BaseRoute(abc.ABC):
     def accepted_options(self) -> Collection[str]:
         """Returns the command-line options that are specific to this migration method."""
         return ()
+
+    def find_created_cluster(self) -> str:
+        """Returns the ID of the cluster that an earlier run created, or "". BaseRoute.__init__ can call this method."""
+        return ""
 
     def existing_admins(self) -> Collection[str]:
         """Returns the unconfirmed admins whom the run won't add, because the destination already has them."""

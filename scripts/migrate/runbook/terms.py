@@ -78,8 +78,9 @@ def describe_plan(plan: Plan, carries_all_keys: bool, existing_admins: Collectio
 
 class Terms:
     def __init__(self, plan: Plan, given: Options, kept: KeptOptions, progress: Progress, scratch: Path,
-                 report: Report) -> None:
+                 report: Report, find_created_cluster: Callable[[], str]) -> None:
         self._kept_options, self._progress, self._report = kept, progress, report
+        self._find_created_cluster = find_created_cluster
         self._record = f"terms-{given.mode}-{progress.source_identity}"  # Each line is the JSON of one run's terms.
         self._saved: list[dict[str, Any]] = [json.loads(line) for line in progress.shared.lines(self._record)]
         self._page: list[str] = []
@@ -102,12 +103,25 @@ class Terms:
         elif given.ca_key:
             raise UsageError("--ca-key requires --ca-cert.")
 
+    def _stopped_since(self, accepted: dict[str, Any]) -> list[dict[str, Any]]:
+        """Returns the options of the stopped runs. They can't replace a cluster that the accepted run created."""
+        name, stopped = "destination_cluster_id", self._kept_options.stopped
+        if accepted.get(name) or self._kept_options.given[name] or not any(run[name] for run in stopped):
+            return stopped
+        created = self._find_created_cluster()
+        if not created:
+            return stopped
+        self._report.announce("This run ignores the destination that a stopped run chose with "
+                              f"'{option(name)}', because this migration has already created cluster {created}.")
+        # The --ca-cert of such a run is the CA of the ignored destination.
+        return [{**run, name: "", "ca_cert": None} if run[name] else run for run in stopped]
+
     def _inherit(self, given: Options, accepted: dict[str, Any] | None) -> dict[str, Any]:
         """Combines the accepted options with those of the runs that have stopped since. Never chooses between them."""
         kept = self._kept_options
         # Replacing the plan with one for another destination doesn't lift an approval.
         approval = self._saved[-1]["options"]["approve"] if self._saved else None
-        runs = [{**accepted, "approve": approval}, *kept.stopped] if accepted else kept.stopped
+        runs = [{**accepted, "approve": approval}, *self._stopped_since(accepted)] if accepted else kept.stopped
         earlier = {"approve": kept.approvals[-1] if kept.approvals else approval}
         earlier.update((name, value) for run in runs for name, value in run.items() if value)
         if given.destination_cluster_id or given.subnet_ids or given.backup_id or given.ca_key:

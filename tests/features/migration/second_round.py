@@ -76,6 +76,16 @@ class OptionsTest(Case):
         self.migrate()
         self.assertSecondKeyHasPolicy("Right")
 
+    def test_a_stopped_run_chooses_the_destination_only_until_a_cluster_is_created(self):
+        self.make_plan("--to", "cluster", "--unrelated", *ONE_KEY)
+        for when, status, announcement in (("KILL_BEFORE", 1, "inherits '--destination-cluster-id'"),
+                                           ("KILL_AFTER", 0, "ignores the destination")):
+            self.migrate("--new-terms", status=137, env={"KILL_PATTERN": "create-cluster", when: "1"})
+            self.stop_in_preflight("--destination-cluster-id", "cluster-aaaaaaaaaaa")
+            result = self.migrate(status=status)
+            self.assertIn(announcement, result.stdout + result.stderr)
+        self.assertEqual(len(self.keys(self.new_cluster())), 1)
+
     def test_the_first_approval_stops_a_migration_but_not_a_dry_run(self):
         self.finish_first_round(is_approved=True)
         self.assertIn("kms create-key", self.migrate("--dry-run").stdout)
