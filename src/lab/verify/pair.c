@@ -94,6 +94,27 @@ static void pair_by_results(
 	}
 }
 
+static bool is_same_or_stricter(const struct key_record *original, const struct key_record *copy)
+{
+	return key_differences(original, copy, ALL_FACTS & ~key_stricter_facts(original, copy)) ==
+	       0;
+}
+
+/*
+ * An unmigrated key can change after the plan is created, and then reach a clone in a backup. If
+ * 'copy' matches the key as it is now on the source, expects those attributes instead of the
+ * plan's.
+ */
+static void follow_source(struct planned_key *key, const struct key_record *copy)
+{
+	struct key_record current = *key->on_source;
+
+	key_record_fill_unknown(&current, &key->wanted, ALL_FACTS);
+	if (key_differences(&key->wanted, &current, KIND_FACTS | MATERIAL_FACTS) == 0 &&
+	    is_same_or_stricter(&current, copy))
+		key->wanted = current;
+}
+
 /*
  * Matches source keys with their copies by key reference, if the migration method preserves
  * references. A cloned cluster can reuse the reference of an unmigrated key for an unrelated key.
@@ -102,15 +123,16 @@ static void pair_by_results(
 static void pair_by_reference(const struct verification *verification, struct key_pairing *pairing)
 {
 	for (size_t i = 0; i < pairing->n_originals; i++) {
-		const struct planned_key *key = &verification->plan.keys[i];
+		struct planned_key *key = &verification->plan.keys[i];
 		struct key_slot *copy =
 		    find_unmatched(&verification->destination, pairing, key->facts.reference);
 
 		pairing->originals[i].key = key->is_required ? &key->wanted : NULL;
-		if (copy && verify_keeps_reference(&verification->plan, key) &&
-		    (key->is_required ||
-			key_differences(&key->wanted, copy->key,
-			    ALL_FACTS & ~key_stricter_facts(&key->wanted, copy->key)) == 0))
+		if (!copy || !verify_keeps_reference(&verification->plan, key))
+			continue;
+		if (!key->is_required && key->on_source)
+			follow_source(key, copy->key);
+		if (key->is_required || is_same_or_stricter(&key->wanted, copy->key))
 			key_pair(&pairing->originals[i], copy);
 	}
 }

@@ -142,6 +142,12 @@ class VerdictTest(lab.LabTest):
                             (("delete_user", "source", "officer"), True), (("plan", "estate"), True), (("run",), True),
                             (("delete_user", "destination", "officer"), False))
 
+    def test_an_excluded_key_that_changed_before_the_backup_is_found_on_the_clone(self):
+        verdicts, _ = self.play(worlds.Story("new-clone", "plain", (
+            ("plan", "estate", "--filter", "attr.key-type=aes"), ("restrict_pair", "source", "decrypt", "modifiable"),
+            ("run",))))
+        self.assertEqual([(verdict.complete, faults_of(verdict)) for verdict in verdicts], [(True, [])])
+
     def test_results_match_the_oracle_in_two_random_scenarios(self):
         self.check_scenarios(2)
 
