@@ -61,10 +61,9 @@ const struct command command_key_replicate = {
 	"rejected the key. The other HSMs keep their complete copies, so you can fix the cause and "
 	"run the command again.\n\n"
 	"An hsm1.medium cluster rejects keys that only hsm2m.medium supports. These are ML-DSA "
-	"keys, RSA keys with derive=true, and keys that were changed to extractable=false after "
-	"they were generated. If the source is an hsm2m.medium cluster, localhsm also rejects a "
-	"derived key whose 'extractable' and 'never-extractable' attributes are both false, "
-	"because that key looks as if it had been changed. An hsm1.medium cluster can store up to "
+	"keys and RSA keys with derive=true. If the source is an hsm2m.medium cluster, localhsm "
+	"assumes that hsm1.medium also rejects a generated or derived key whose 'extractable' and "
+	"'never-extractable' attributes are both false. An hsm1.medium cluster can store up to "
 	"3,300 keys.",
     OPTIONS(options),
     EXAMPLES({

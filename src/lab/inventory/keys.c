@@ -86,6 +86,7 @@ int inventory_key_metadata(
 	assert(inventory->step == INVENTORY_KEYS_READ);
 	key_object_init(object);
 	memcpy(object->lineage, inventory->lineage, sizeof(object->lineage));
+	object->is_from_hsm1 = inventory->type == HSM_TYPE_HSM1_MEDIUM;
 	return key_record_view(&inventory->keys[index], &object->view, err);
 }
 

@@ -101,6 +101,8 @@ struct planner {
 	bool could_be_in_place;
 	/* True if the plan's advice relies on the guess that FIPS clusters reject 3DES keys. */
 	bool assumes_des3_rejection;
+	/* True if the plan relies on the guess that an hsm1.medium clone rejects a key. */
+	bool assumes_hsm1_rejection;
 
 	/* For each source user, true if a migrated key is owned by or shared with the user. */
 	bool *is_needed;

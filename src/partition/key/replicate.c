@@ -1,5 +1,6 @@
 /* Keys move between clones of one HSM as masked objects: whole, and never in the clear. */
 #include "base/error.h"
+#include "base/guess.h"
 #include "partition/key/trace.h"
 #include "partition/private.h"
 
@@ -64,11 +65,15 @@ static int check_changes(
 	bool derives = key->type == KEY_RSA && key_view_flag(key, ATTR_DERIVE);
 	const char *subject = NULL;
 
-	/* On hsm1.medium, only a derived key can have the attributes of a key that was changed. */
-	if (was_closed && !object->is_from_hsm1 && !policy_allows(row, POLICY_SET_EXTRACTABLE, now))
-		subject = "A key that was extractable when it was made";
-	else if (derives && !policy_allows(row, POLICY_SET_DERIVE_RSA, now))
+	if (derives && !policy_allows(row, POLICY_SET_DERIVE_RSA, now)) {
 		subject = "An RSA key with derive=true";
+	} else if (was_closed && !object->is_from_hsm1 &&
+		   !policy_allows(row, POLICY_SET_EXTRACTABLE, now)) {
+		/* A key from hsm1.medium is exempt, because it was derived and not changed. */
+		guess_record(GUESS_REPLICATE_TO_HSM1);
+		subject = "A key from hsm2m.medium with local=true, extractable=false, and "
+			  "never-extractable=false";
+	}
 	return subject ? error_raise(err, ERR_POLICY, subject, hsm_type_name(row->type),
 			     cluster_mode_name(row->mode))
 		       : 0;

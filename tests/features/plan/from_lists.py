@@ -353,6 +353,16 @@ class ExistingDestination(ListsCase):
         row, = self.plan({**source, **clone}, "--destination-cluster-id", OTHER)["keys"]
         self.assertEqual((row["route"], row["label-taken-by"]), ("replicate", ["0x0000000000000002"]))
 
+    def test_a_derived_key_is_replicated_to_hsm1_only_from_hsm1(self):
+        derived = key(1, "derived", local=True, extractable=False, **{"never-extractable": False})
+        for hsm_type, route in ("hsm1.medium", "replicate"), ("hsm2m.medium", "rotate"):
+            source = cluster_files([derived], HsmType=hsm_type)
+            certificates = source[f"{CLUSTER}/clusters.json"]["Clusters"][0]["Certificates"]
+            clone = cluster_files([], OTHER, HsmType="hsm1.medium", Certificates=certificates)
+            plan = self.plan({**source, **clone}, "--destination-cluster-id", OTHER)
+            self.assertEqual(routes(plan), {"derived": route})
+            self.assertEqual("from hsm2m.medium to hsm1.medium" in said(plan, "guesses"), route == "rotate")
+
     def test_clones_are_paired_by_reference(self):
         source = cluster_files([key(1, "old"), hmac(2, "hmac"), key(3, "new"), key(4, "swapped")])
         certificates = source[f"{CLUSTER}/clusters.json"]["Clusters"][0]["Certificates"]

@@ -64,6 +64,10 @@ TRIGGERS = {
                               'admin user create --username two --role admin --password "$P" "${to[@]}"; '
                               'register admin admin "${to[@]}"; register two admin "${to[@]}"; '
                               f'{USER_QUORUM} "${{to[@]}}"; replicate_user alice', "replicate_user carol"),
+    "REPLICATE_TO_HSM1": ("hsm1_clones", "aes a --attributes extractable=false --cluster-id $DESTINATION; "
+                          "replicate_back a; aes b --cluster-id $DESTINATION; alice key set-attribute "
+                          "--filter attr.label=b --name extractable --value false --cluster-id $DESTINATION",
+                          "replicate_back b"),
     "SECOND_CLUSTER_TOKEN": ("quorum", "session admin admin; token user; token user; token cluster; end_session",
                              "session admin admin; token cluster; token cluster; end_session"),
     "EXPIRED_TOKEN": ("quorum", f"{USER_QUORUM}; approved_user a localhsm clock advance --by 1m",

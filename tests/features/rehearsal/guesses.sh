@@ -39,6 +39,11 @@ replicate_user() {
 		--username "$1" --role crypto-user \
 		--source-cluster-id "$SOURCE" --destination-cluster-id "$DESTINATION"
 }
+# replicate_back LABEL: replicates one of alice's keys from the destination to the source.
+replicate_back() {
+	DESTINATION_CLOUDHSM_ROLE=crypto-user DESTINATION_CLOUDHSM_PIN=alice:$P alice key replicate \
+		--filter "attr.label=$1" --source-cluster-id "$DESTINATION" --destination-cluster-id "$SOURCE"
+}
 
 # session NAME ROLE [OPTION...]: starts an interactive session and logs in. Use say() to run commands in it.
 session() {

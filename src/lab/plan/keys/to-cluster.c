@@ -250,6 +250,17 @@ static bool is_only_stricter(const struct candidate *candidate, const struct key
 	       key_differences(key, replica, SETTING_FACTS) == stricter;
 }
 
+/* Returns true if the clone would accept the same key from an hsm1.medium cluster. */
+static bool would_accept_from_hsm1(const struct inventory *clone, const struct key_object *key)
+{
+	struct key_object from_hsm1 = *key;
+	struct error ignored = ERROR_INIT;
+
+	from_hsm1.is_from_hsm1 = true;
+	return check_replica(clone->partitions, clone->n_partitions, &from_hsm1, true, &ignored) ==
+	       0;
+}
+
 static int step_replica(struct candidate *candidate, struct error *err)
 {
 	const struct inventory *clone = &candidate->planner->destination.cluster;
@@ -285,6 +296,8 @@ static int step_replica(struct candidate *candidate, struct error *err)
 		    "The clone has a different version of the key, and 'key replicate' can't "
 		    "overwrite it. Run 'localhsm compare' to see how the two versions differ and "
 		    "how to make them match.");
+	if (rc == ERR_POLICY && would_accept_from_hsm1(clone, candidate->key))
+		candidate->planner->assumes_hsm1_rejection = true;
 	if (rc != 0)
 		return recreate(candidate, err);
 	/* Replication adds a key to the HSMs that lack it, but doesn't resolve conflicts. */

@@ -136,6 +136,8 @@ static void note_guesses(struct planner *planner)
 
 	if (planner->assumes_des3_rejection)
 		note_guess(planner, noted, guess_text(GUESS_DES3_IN_FIPS));
+	if (planner->assumes_hsm1_rejection)
+		note_guess(planner, noted, guess_text(GUESS_REPLICATE_TO_HSM1));
 	for (size_t i = 0; i < plan->n_decisions; i++) {
 		if (plan->decisions[i].n_keys > 0)
 			note_guess(planner, noted, plan->decisions[i].guess);
