@@ -86,6 +86,7 @@ struct listed_key {
 	/* False for output from clients before version 5.14, which omit key quorum values. */
 	bool has_quorum_values;
 	bool is_inconsistent; /* True if the key differs between HSMs. */
+	bool is_partial;      /* True if the key is missing from some HSMs. */
 	/* True if the inventory's key lists contradict each other about this key. */
 	bool has_conflict;
 	/* True if the key is left out of the twin. */

@@ -121,6 +121,7 @@ struct key_record {
 	/* True if an HSM generated the key, false if it was unwrapped or imported. */
 	bool is_generated;
 	bool is_inconsistent; /* True if the key differs between the cluster's HSMs. */
+	bool is_partial;      /* True if a saved inventory shows that some HSMs lack the key. */
 	bool has_conflict;    /* True if the saved inventory files disagree about the key. */
 	/*
 	 * True if the key exists on the real cluster, but couldn't be added to the cluster's twin.

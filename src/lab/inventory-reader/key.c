@@ -261,6 +261,8 @@ struct listed_key *reader_add_key(
 		return NULL;
 	key->view.reference = reference;
 	key->is_inconsistent = is_inconsistent(object);
+	key->is_partial = strcmp(json_text(json_member(object, "key-info"), "cluster-coverage"),
+			      inconsistent) == 0;
 	key->refusal = read_key(saved, object, key);
 	return key;
 }
@@ -282,6 +284,7 @@ void listed_key_record(struct pool *pool, const struct listed_key *key, struct k
 	record->presumed = key->absent;
 	record->disputed = view->inconsistent;
 	record->is_inconsistent = key->is_inconsistent;
+	record->is_partial = key->is_partial;
 	record->has_conflict = key->has_conflict;
 	record->is_omitted = key->is_omitted;
 	memcpy(record->fingerprint, key->fingerprint, sizeof(record->fingerprint));

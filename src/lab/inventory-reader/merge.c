@@ -77,6 +77,9 @@ void reader_merge_keys(struct listed_cluster *cluster)
 		if (!key.refusal && !agree(best, &key))
 			best->has_conflict = true;
 		best->is_inconsistent = best->is_inconsistent || key.is_inconsistent;
+		/* A user who can't log in to every HSM doesn't see every copy of the key. */
+		if (!key.refusal && !key.is_partial)
+			best->is_partial = false;
 		key_view_done(&key.view);
 	}
 	cluster->n_keys = kept;

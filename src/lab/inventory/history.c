@@ -194,7 +194,7 @@ static int read_user_history(struct inventory *cluster, struct error *err)
 }
 
 /*
- * Sets user->has_namesake if the HSMs have different accounts with this username. Key
+ * Sets user->has_namesake if the HSMs might have different accounts with this username. Key
  * synchronization uses the same test, and copies no keys between such accounts.
  */
 static int find_namesake(const struct inventory *cluster, struct change_log *log,

@@ -115,7 +115,7 @@ struct inventory_user {
 	bool is_inconsistent; /* True if 'user list' would report the user as inconsistent. */
 	/* True if the user's password differs between HSMs, but all other properties match. */
 	bool password_differs;
-	/* True if the name was deleted and created again, but an HSM still has the deleted user. */
+	/* True if some HSMs might have an earlier, deleted user with this name. */
 	bool has_namesake;
 	/* True if the inventory reports the user as inconsistent. */
 	bool is_disputed;

@@ -460,6 +460,21 @@ class Rules(Case):
         self.do("admin", "user delete --username bob --role crypto-user")
         self.finds("key-quorum-unmet", "critical", "pair", says="backup")
 
+    def test_key_quorum_is_uncertain_if_the_inventory_does_not_show_where_the_key_is(self):
+        self.make_quorum_keys()
+        first, *others = hsms(self.estate)
+        with Away(self.estate, *others):
+            self.do("admin", "user delete --username bob --role crypto-user")
+        with Away(self.estate, first):
+            for owner, other in ("alice", "bob"), ("bob", "alice"):
+                self.do(owner, f"{AES} of-{owner} --share-crypto-users {other} --manage-key-quorum-value 2 "
+                               "--use-key-quorum-value 2")
+        self.assertEqual([each["label"] for each in self.of("key-quorum-unmet")], ["pair"])
+        collect(self.estate, "admin", "alice", "bob")
+        found = self.of("key-quorum-unmet", report=check(self.estate, "--lists", "lists"))
+        self.assertEqual({each["label"]: each["severity"] for each in found},
+                         {"pair": "critical", "of-alice": "warning", "of-bob": "warning"})
+
     def test_key_quorum_no_spare(self):
         self.make_quorum_keys()
         self.quiet("key-quorum-no-spare", "trio")

@@ -136,7 +136,8 @@ class Walk(lab.LabTest):
         reasons = collections.defaultdict(str)
         for each in listed["not-checked"] + listed["limits"]:
             reasons[each.get("rule")] += each["reason"]
-        doubts = {fact for fact in facts(listed) if fact[:2] == ("quorum-unmet", "warning") and reasons[fact[0]]}
+        doubts = {fact for fact in facts(listed)
+                  if fact[0] in ("quorum-unmet", "key-quorum-unmet") and fact[1] == "warning" and reasons[fact[0]]}
         # An inventory doesn't show which HSMs have a user, a lock, or a key. If the HSMs differ, check assumes the
         # worst case, so it can warn about approvers who are in fact available where they are needed.
         hsms_differ = any(fact[0] in ("inconsistent-user", "inconsistent-key") for fact in facts(listed))
@@ -149,6 +150,9 @@ class Walk(lab.LabTest):
             if (rule, finding["severity"], finding["subject"]) in whole:
                 continue
             if rule in ABOUT_APPROVERS and any(finding["subject"] == subject for _, _, subject in cautious):
+                continue
+            if ("key-quorum-unmet", "warning", finding["subject"]) in doubts and (
+                    rule in ABOUT_APPROVERS or rule == "key-quorum-unmet"):
                 continue
             # A duplicate can go undetected if any key is missing from the inventory, not just the finding's key.
             if rule in ABOUT_KEYS and "key-reference" in finding and (

@@ -374,7 +374,7 @@ class Worlds(lab.LabTest):
         world.new_key("erin", [])
         world.localhsm("fault clear")
         world.localhsm("clock advance --by 1h")
-        self.assertIn("User erin was deleted and created again", str(trial.check()["findings"]))
+        self.assertRegex(str(trial.check()["findings"]), "User erin differs .* rule out .* deleted account")
         for step in "user change-password", "clock advance":
             finding, = (each for each in commands_of(trial.check()) if each["rule"].startswith("inconsistent"))
             self.assertIn(step, finding["command"])

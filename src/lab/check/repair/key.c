@@ -133,8 +133,8 @@ static const char *find_missing_user(
 }
 
 /*
- * Looks for an owner or shared user of the key who was deleted and created again, while an HSM kept
- * the deleted account. Returns the first such username, or NULL.
+ * Looks for an owner or shared user of the key who was deleted and created again, and whose deleted
+ * account might remain on an HSM. Returns the first such username, or NULL.
  */
 static const char *find_reused_name(const struct inventory *cluster, const struct key_record *key)
 {
@@ -164,10 +164,12 @@ static void await_copy(
 		    user);
 	} else if (reused) {
 		advise(checker,
-		    "User %s was deleted and created again, but some HSMs still have the deleted "
-		    "account. The cluster doesn't copy keys between the two accounts. First set "
-		    "the user's password again, which gives the new user the keys of both "
-		    "accounts. " NEXT_CHECK,
+		    "User %s differs between HSMs, and localhsm can't rule out that some HSMs have "
+		    "an "
+		    "earlier, deleted account with that name. The cluster doesn't copy keys "
+		    "between accounts that "
+		    "might belong to different users. First set the user's password again, which "
+		    "also gives the user the keys of any such earlier account. " NEXT_CHECK,
 		    reused);
 	} else if (state != CLUSTER_ACTIVE && state != CLUSTER_DEGRADED) {
 		advise(checker, "The key will be copied to the other HSMs when the cluster returns "

@@ -167,6 +167,23 @@ static int priority_of(enum rule_id rule)
 	return rule != RULE_COUNT;
 }
 
+/*
+ * Lowers the finding's severity to a warning if the key might exist only on HSMs that have enough
+ * approvers. An inventory doesn't show which HSMs have an inconsistent key or user.
+ */
+static void downgrade_key_if_uncertain(struct checker *checker, const struct key_record *key)
+{
+	if (!key->is_partial ||
+	    !access_can_manage_key_on_any(checker->cluster, key, SOME_LISTED_HSMS))
+		return;
+	checker->severity = SEVERITY_WARNING;
+	say(checker, " However, the key is missing from some HSMs. The quorum can still "
+		     "be met if every HSM that has the key also has the approvers' accounts and "
+		     "signing keys.");
+	checker_note_limit(
+	    checker, "The inventory doesn't show which HSMs have an inconsistent key.");
+}
+
 static void examine_key(struct checker *checker, const struct key_record *key)
 {
 	struct approvers users, managers;
@@ -189,6 +206,8 @@ static void examine_key(struct checker *checker, const struct key_record *key)
 			    : "Managing the key requires %u quorum approvals.",
 	    worse->value);
 	describe_approvers(checker, worse);
+	if (checker->rule == RULE_KEY_QUORUM_UNMET && worse == &managers)
+		downgrade_key_if_uncertain(checker, key);
 	if (advise_existing(checker, worse))
 		return;
 	if (approvers_could_suffice(&managers))
