@@ -337,6 +337,23 @@ static void report_missing_address(struct command_context *context, const struct
 		    "nothing. " ADDRESS_HINT);
 }
 
+/* The user must edit the file instead, so the hint names the setting of each flag in 'args'. */
+static int refuse_several_clusters(const struct args *args, struct error *err)
+{
+	const int rc = error_raise(err, ERR_CONFIG_SEVERAL);
+
+	for (size_t i = 0; i < ARRAY_LENGTH(flags); i++) {
+		const bool is_on = is_given(args, flags[i].on);
+
+		if (is_on || is_given(args, flags[i].off))
+			error_advise(err, "%s In the cluster's 'options' object, set '%s' to %s.",
+			    error_advice(err).text, flags[i].name, is_on ? "true" : "false");
+	}
+	error_advise(err, "%s For the names of all settings, see configure-cli(1).",
+	    error_advice(err).text);
+	return rc;
+}
+
 static int run(struct command_context *context, const struct args *args, struct reply *reply UNUSED,
     struct error *err)
 {
@@ -346,7 +363,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	/* Nothing here says which of several clusters is meant, so that the real tool does nothing.
 	 */
 	if (config_cluster_count(app->host.config) > 1)
-		return error_raise(err, ERR_CONFIG_SEVERAL);
+		return refuse_several_clusters(args, err);
 	report_missing_address(context, args);
 	rc = check_file_options(context, args, err);
 	if (rc == 0)

@@ -46,6 +46,19 @@ static const struct manual_section manual[] = {
 	"rotated, a timestamp is appended to the name, as in cloudhsm-cli.log.2026-11-20. When a "
 	"log file reaches 16 MiB, localhsm appends .1 to its name and starts a new file. Only the "
 	"most recent .1 file is kept. This limit doesn't apply if the log file is a symbolic link."},
+    {"SETTINGS",
+	"If a configuration file lists several clusters, the configure programs can't change its "
+	"settings, so edit the file. The file has the following objects, where N is the cluster's "
+	"position in the list. Create an object if it is missing.\n\n"
+	"clusters[N].cluster\tContains cluster_id, servers (-a), and the paths hsm_ca_file, "
+	"client_cert_hsm_tls_path, and client_key_hsm_tls_path. The options "
+	"--server-client-cert-file and --server-client-key-file set client_cert_path and "
+	"client_key_path.\n"
+	"clusters[N].cluster.options\tContains the strings retry_mode and aes_key_wrap_mapping, "
+	"and the Boolean settings disable_key_availability_check, validate_key_at_init, "
+	"enable_ecdsa_with_weak_hash_function, enable_certificate_storage, "
+	"enable_ecdh_without_kdf, and enable_clear_key_extraction_in_software.\n"
+	"logging\tContains log_type, log_file, log_level, and log_interval (--log-rotation)."},
 };
 
 const struct program configure_cli = {

@@ -159,8 +159,7 @@ static void show_kept_keys(struct command_context *context, const char *home, st
 	bytes_append_format(&warning,
 	    "The users' unencrypted signing keys are still in %s/" KEY_FILES_DIRECTORY
 	    ". You need these keys for MFA and quorum approvals if you use a copy of the estate "
-	    "that lacks them, such as a snapshot from localhsm 0.6.0. If you no longer need the "
-	    "keys, delete that directory",
+	    "that lacks them. If you no longer need the keys, delete that directory",
 	    home);
 	if (!bytes_failed(&warning))
 		context_warn_after(context, bytes_text(&warning));
