@@ -17,11 +17,14 @@
 #include <string.h>
 #include <sys/resource.h>
 
-/* A terminal's bytes are UTF-8 whatever the environment says: labels are. */
+/*
+ * Selects UTF-8, which labels use. The user's locale is only a fallback, because its rules would
+ * also apply to names. In Turkish, for example, the lowercase form of "I" isn't "i".
+ */
 static void use_utf8(void)
 {
-	if (!setlocale(LC_CTYPE, "") || MB_CUR_MAX == 1)
-		setlocale(LC_CTYPE, "C.UTF-8");
+	if (!setlocale(LC_CTYPE, "C.UTF-8"))
+		setlocale(LC_CTYPE, "");
 }
 
 /*

@@ -16,7 +16,7 @@ needed_libraries() {
 # different C library.
 needed_glibc() {
 	LC_ALL=C readelf --wide --version-info -- "$@" |
-		sed -n -e 's/GLIBC_ABI_DT_RELR/GLIBC_2.36/' -e 's/GLIBC_ABI_[A-Z0-9_]*/GLIBC_2.42/' \
+		LC_ALL=C sed -n -e 's/GLIBC_ABI_DT_RELR/GLIBC_2.36/' -e 's/GLIBC_ABI_[A-Z0-9_]*/GLIBC_2.42/' \
 			-e 's/.*Name: GLIBC_\([0-9.]*\) .*/\1/p' | sort -V | tail -n 1
 }
 
@@ -24,7 +24,7 @@ needed_glibc() {
 # so this also copies those licenses to the directory of COPY.
 copy_copyright() {
 	cp -L "$1" "$2" || return
-	grep -o '/usr/share/common-licenses/[A-Za-z0-9.-]*[A-Za-z0-9]' "$1" | sort -u | while read -r text; do
+	LC_ALL=C grep -o '/usr/share/common-licenses/[A-Za-z0-9.-]*[A-Za-z0-9]' "$1" | sort -u | while read -r text; do
 		[ ! -f "$text" ] || cp -L "$text" "${2%/*}/"
 	done
 }

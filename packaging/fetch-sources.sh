@@ -21,7 +21,7 @@ fail() {
 is_lgpl() {
 	main_license=$(sed -n '/^Files: *\* *$/,/^$/s/^License://p' "$1")
 	case $main_license in
-	'' | *GPL*) grep -qiE 'LGPL|(Lesser|Library) General' "$1" ;;
+	'' | *GPL*) LC_ALL=C grep -qiE 'LGPL|(Lesser|Library) General' "$1" ;;
 	*) return 1 ;;
 	esac
 }

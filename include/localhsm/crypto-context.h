@@ -6,6 +6,9 @@
  * During a request, localhsm neither sees nor changes the application's providers and settings.
  * Each request starts with an empty OpenSSL error queue, and the application's queue is restored
  * afterward.
+ *
+ * A request also runs in the C locale, so that the application's locale can't change how names,
+ * patterns, and numbers are read. The application's other threads keep their locale.
  */
 #ifndef LOCALHSM_CRYPTO_CONTEXT_H
 #define LOCALHSM_CRYPTO_CONTEXT_H

@@ -559,6 +559,12 @@ struct user_request {
 	const struct user_password_change *change;
 };
 /*
+ * Validates a username, and gets the spelling that the HSMs store. See partition_user_spelling().
+ * No transaction may be open.
+ */
+MUST_CHECK int connection_stored_name(struct connection *connection, const char *typed,
+    char name[USERNAME_MAX + 1], struct error *err);
+/*
  * Initializes a request, and validates and hashes the password unless it is NULL. On failure, the
  * request is wiped.
  */

@@ -8,6 +8,7 @@
 #include "crypto/private.h"
 #include "localhsm/crypto-context.h"
 
+#include <locale.h>
 #include <openssl/crypto.h>
 #include <pthread.h>
 
@@ -15,6 +16,10 @@
 static OSSL_LIB_CTX *private_context;
 static pthread_t first_thread;
 static _Atomic bool has_other_threads;
+
+/* The locales of this thread's outermost request, and the number of nested requests. */
+static _Thread_local locale_t request_locale, application_locale;
+static _Thread_local unsigned request_depth;
 
 bool crypto_has_own_context(void)
 {
@@ -60,8 +65,27 @@ int crypto_context_start(struct error *err)
 	return private_context ? 0 : error_raise(err, ERR_MEMORY);
 }
 
+static void enter_c_locale(void)
+{
+	if (request_depth++ > 0)
+		return;
+	/* glibc and musl return a static object for this locale, so the call is cheap. */
+	request_locale = newlocale(LC_ALL_MASK, "C", (locale_t)0);
+	if (request_locale)
+		application_locale = uselocale(request_locale);
+}
+
+static void leave_c_locale(void)
+{
+	if (--request_depth > 0 || !request_locale)
+		return;
+	uselocale(application_locale);
+	freelocale(request_locale);
+}
+
 void *crypto_context_enter(void)
 {
+	enter_c_locale();
 	crypto_borrow_error_queue();
 	if (!private_context || crypto_context_is_gone())
 		return NULL;
@@ -75,6 +99,7 @@ void crypto_context_leave(void *before)
 	if (before)
 		OSSL_LIB_CTX_set0_default(before);
 	crypto_return_error_queue();
+	leave_c_locale();
 }
 
 void crypto_context_end(void)

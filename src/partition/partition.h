@@ -277,6 +277,13 @@ MUST_CHECK int partition_user_extract(const struct partition *partition,
 MUST_CHECK int partition_user_extracted(struct partition *partition,
     const struct partition_session *session, const struct user_copy *copy, struct error *err);
 /*
+ * Replaces 'name', which is the normalized form of 'typed', with the spelling that this HSM stores.
+ * The two differ only for a user whom release 0.9.0 or earlier created in a Turkish locale, where
+ * "I" stayed uppercase. Leaves 'name' unchanged if there is no such user.
+ */
+MUST_CHECK int partition_user_spelling(const struct partition *partition, const char *typed,
+    char name[USERNAME_MAX + 1], struct error *err);
+/*
  * Gets the salt and the cost of a user's password hash, but not the hash itself. The cost is 0 if
  * the user doesn't exist or has no password.
  */

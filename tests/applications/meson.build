@@ -30,8 +30,8 @@ test('applications/walk', bash, args: files('walk.sh'), depends: [programs, pkcs
   env: walk_env, suite: 'applications', timeout: 120)
 
 foreach name : ['mechanisms', 'pkcs11-advice', 'pkcs11-causes', 'pkcs11-faults', 'pkcs11-handles', 'pkcs11-limits',
-  'pkcs11-logs', 'pkcs11-null', 'pkcs11-outages', 'pkcs11-quorum', 'pkcs11-strict', 'protected-attributes',
-  'run-errors', 'run-warnings', 'sessions']
+  'pkcs11-locale', 'pkcs11-logs', 'pkcs11-null', 'pkcs11-outages', 'pkcs11-quorum', 'pkcs11-strict',
+  'protected-attributes', 'run-errors', 'run-warnings', 'sessions']
   test('applications' / name, python, args: files(name + '.py'), depends: [programs, pkcs11_module],
     env: applications_env, suite: ['applications', name == 'pkcs11-logs' ? 'thorough' : []], timeout: 120)
 endforeach

@@ -107,7 +107,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 		rc = ask_for_key(context, args, &token, &public_key, err);
 	if (rc == 0) {
 		const struct mfa_change change = {
-		    .username = username,
+		    .username = args_text(args, OPT_USERNAME),
 		    .role = role,
 		    .password = &password,
 		    .token_path = token,

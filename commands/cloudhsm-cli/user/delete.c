@@ -30,7 +30,8 @@ static int run(struct command_context *context, const struct args *args, struct 
 	if (rc == 0)
 		rc = option_approval(args, OPT_APPROVAL, &approval, err);
 	if (rc == 0)
-		rc = user_delete(app->connection, username, role, approval, err);
+		rc = user_delete(
+		    app->connection, args_text(args, OPT_USERNAME), role, approval, err);
 	quorum_approval_free(approval);
 	if (rc == 0)
 		user_reply_fill(reply, username, role);

@@ -90,7 +90,8 @@ static int run(struct command_context *context, const struct args *args, struct 
 	if (rc == 0 && *action == ACTION_CREATE)
 		rc = user_create(app->connection, username, role, &password, approval, err);
 	else if (rc == 0)
-		rc = change(app->connection, args, username, role, &password, approval, err);
+		rc = change(app->connection, args, args_text(args, OPT_USERNAME), role,
+		    &password, approval, err);
 	secret_done(&password);
 	quorum_approval_free(approval);
 	if (rc == 0)

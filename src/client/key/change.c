@@ -247,7 +247,7 @@ static int change_sharing(struct connection *connection, const char *kind, const
 	change.filter = filter;
 	change.role = role;
 	change.approval = approval;
-	rc = user_name_normalise(username, change.username, err);
+	rc = connection_stored_name(connection, username, change.username, err);
 	return rc ? rc : change_each(connection, &change, each, standing, err);
 }
 

@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "client/private.h"
 
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -55,12 +56,6 @@ static struct key_condition *find_condition(
 	return NULL;
 }
 
-/* tolower() can't be used, because it depends on the application's locale. */
-static int lowercase(char c)
-{
-	return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c;
-}
-
 static bool is_similar(const char *label, const char *other)
 {
 	static const char spaces[] = " \t\r\n";
@@ -68,7 +63,7 @@ static bool is_similar(const char *label, const char *other)
 	for (;; label++, other++) {
 		label += strspn(label, spaces);
 		other += strspn(other, spaces);
-		if (lowercase(*label) != lowercase(*other))
+		if (tolower((unsigned char)*label) != tolower((unsigned char)*other))
 			return false;
 		if (*label == '\0')
 			return true;

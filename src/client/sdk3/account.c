@@ -6,6 +6,7 @@
 #include "localhsm/held-token.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #define REGISTRATION_TOKEN_MAX 245
 #define FILE_MAX ((size_t)64 * 1024)
@@ -82,13 +83,19 @@ static int change_each(struct hsm_link *link, void *context, struct error *err)
 	const struct change *change = context;
 	const struct authdata *authdata = change->authdata;
 	struct mfa_request request = {.verifier = &change->account->verifier};
+	char name[USERNAME_MAX + 1];
+	int rc;
 
+	memcpy(name, change->account->name, sizeof(name));
+	rc = partition_user_spelling(&link->partition, change->account->name, name, err);
+	if (rc != 0)
+		return rc;
 	if (authdata) {
 		request.public_key = authdata->public_key.data;
 		request.public_key_len = authdata->public_key.len;
 		request.signature = token_proof_for(&authdata->proofs, link->session.challenge);
 	}
-	return change->apply(&link->partition, &link->session, change->account->name,
+	return change->apply(&link->partition, &link->session, name,
 	    change->account->role, &request, change->approval, err);
 }
 
@@ -193,7 +200,7 @@ int hsm_user_register(struct connection *connection, const char *name, enum user
 	struct registrant registrant = {.role = role, .registration = registration};
 	struct fan_out fan_out = {
 	    .kind = "user-register", .each = register_each, .context = &registrant};
-	int rc = user_name_normalise(name, registrant.name, err);
+	int rc = connection_stored_name(connection, name, registrant.name, err);
 
 	return rc != 0 ? rc : connection_fan_out(connection, &fan_out, err);
 }

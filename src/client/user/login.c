@@ -50,7 +50,8 @@ struct offer {
 };
 
 struct attempt {
-	const char *username;
+	const char *typed_name;
+	char *username; /* read_parameters() changes this name to the stored spelling. */
 	enum user_role role;
 	const struct secret *password;
 	const struct token_proofs *proofs; /* NULL: a login with the password alone */
@@ -87,6 +88,9 @@ static int read_parameters(
 		return rc;
 	for (size_t i = 0; i < connection->n_links; i++)
 		store_user_expect(store, connection->links[i].hsm.partition, attempt->username);
+	for (size_t i = 0; !rc && i < connection->n_links; i++)
+		rc = partition_user_spelling(
+		    &connection->links[i].partition, attempt->typed_name, attempt->username, err);
 	for (size_t i = 0; !rc && i < connection->n_links; i++) {
 		attempt->offers[i].partition = connection->links[i].hsm.partition;
 		attempt->offers[i].signature =
@@ -290,7 +294,7 @@ int connection_login(struct connection *connection, const char *username, enum u
 {
 	const struct ports *ports = connection->client->ports;
 	char name[USERNAME_MAX + 1];
-	struct attempt attempt = {
+	struct attempt attempt = {.typed_name = username,
 	    .username = name, .role = role, .password = password, .proofs = proofs};
 	int rc;
 

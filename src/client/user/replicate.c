@@ -171,7 +171,7 @@ int user_replicate(struct connection *source, struct connection *destination, co
 {
 	char name[USERNAME_MAX + 1];
 	struct extraction extraction = {.name = name, .role = role};
-	int rc = user_name_normalise(username, name, err);
+	int rc = connection_stored_name(source, username, name, err);
 
 	if (!rc && connection_is_same(source, destination))
 		rc = error_raise(err, ERR_CLUSTERS_SAME);

@@ -148,6 +148,23 @@ int user_list(
 	return rc;
 }
 
+int connection_stored_name(struct connection *connection, const char *typed,
+    char name[USERNAME_MAX + 1], struct error *err)
+{
+	struct store *store = connection->client->store;
+	int rc = user_name_normalise(typed, name, err);
+
+	if (rc != 0 || !strchr(name, 'i'))
+		return rc;
+	rc = store_begin_read(store, err);
+	if (rc != 0)
+		return rc;
+	for (size_t i = 0; rc == 0 && i < connection->n_links; i++)
+		rc = partition_user_spelling(&connection->links[i].partition, typed, name, err);
+	store_end_read(store);
+	return rc;
+}
+
 int user_request_init(struct connection *connection, struct user_request *request,
     const char *username, enum user_role role, const struct secret *password, struct error *err)
 {
@@ -155,7 +172,7 @@ int user_request_init(struct connection *connection, struct user_request *reques
 
 	memset(request, 0, sizeof(*request));
 	request->role = role;
-	rc = user_name_normalise(username, request->name, err);
+	rc = connection_stored_name(connection, username, request->name, err);
 	if (!rc && password)
 		rc = user_password_check(password, err);
 	if (!rc && password)

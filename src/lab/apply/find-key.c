@@ -6,12 +6,13 @@
 
 #include <inttypes.h>
 #include <string.h>
+#include <strings.h>
 
 static bool matches_declaration(const struct declared_cluster *cluster,
     const struct declared_key *key, const struct declared_half *half, const struct key_view *view)
 {
 	return view->class == half->class &&
-	       strcmp(view->owner, cluster->users[key->owner].username) == 0 &&
+	       strcasecmp(view->owner, cluster->users[key->owner].username) == 0 &&
 	       strcmp(view->label, half->label) == 0 && key_view_flag(view, ATTR_TOKEN);
 }
 
@@ -100,7 +101,7 @@ static int find_attributes(enum hsm_type hsm, const struct declared_key *key,
 static const struct key_sharee *find_shared_user(const struct key_view *view, const char *username)
 {
 	for (size_t i = 0; i < view->n_sharees; i++) {
-		if (strcmp(view->sharees[i].username, username) == 0)
+		if (strcasecmp(view->sharees[i].username, username) == 0)
 			return &view->sharees[i];
 	}
 	return NULL;

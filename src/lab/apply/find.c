@@ -11,6 +11,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <unistd.h>
 
 /* The following functions match the declared clusters with existing clusters. */
@@ -164,7 +165,7 @@ static int check_other_regions(
 
 static int match_user(const struct user_view *view, struct declared_user *user, struct error *err)
 {
-	if (strcmp(view->username, user->username) != 0)
+	if (strcasecmp(view->username, user->username) != 0)
 		return 0;
 	if (view->role != user->role)
 		return place_refuse_member(&user->place, "role", err,

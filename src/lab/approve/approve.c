@@ -220,7 +220,7 @@ static int find_user(struct approval_job *job, const char *name, const struct us
 	for (size_t i = 0; rc == 0 && i < job->n_users; i++) {
 		const struct user_row *user = &job->users[i];
 
-		if (name ? strcmp(user->name, wanted) != 0
+		if (name ? strcasecmp(user->name, wanted) != 0
 			 : !(has_key_option ? find_key(job, user) : user->mfa))
 			continue;
 		if (!*found || (*found)->public_key_len == 0 ||

@@ -8,6 +8,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 static bool has_own_key(const struct approver *user)
 {
@@ -21,7 +22,7 @@ static int find_user(const struct user_view *views, size_t n_views, const char *
 	for (size_t i = 0; i < n_views; i++) {
 		const struct user_view *view = &views[i];
 
-		if (strcmp(view->username, user->name) != 0)
+		if (strcasecmp(view->username, user->name) != 0)
 			continue;
 		if (view->role != ROLE_ADMIN && view->role != ROLE_CRYPTO_USER)
 			return error_raisef(err, ERR_LAB,

@@ -8,6 +8,7 @@
 #include "localhsm/hsm-user.h"
 
 #include <string.h>
+#include <strings.h>
 
 #define CHECK "credentials"
 
@@ -36,7 +37,7 @@ static enum login_result predict_login(const struct known_cluster *cluster, cons
 	for (size_t i = 0; i < cluster->n_users; i++) {
 		const struct user_view *user = *found = &cluster->users[i];
 
-		if (strcmp(user->username, name) != 0)
+		if (strcasecmp(user->username, name) != 0)
 			continue;
 		if (user->role != role && user->role != ROLE_INCONSISTENT &&
 		    !(user->role == ROLE_UNACTIVATED_ADMIN && role == ROLE_ADMIN))

@@ -185,6 +185,8 @@ static int add_sharees(const struct partition *partition, const struct key_templ
 	for (size_t i = 0; rc == 0 && i < template->n_share_with; i++) {
 		rc = user_name_normalise(template->share_with[i], name, err);
 		if (rc == 0)
+			rc = partition_user_spelling(partition, template->share_with[i], name, err);
+		if (rc == 0)
 			rc = partition_check_sharee(partition, key, name, ROLE_CRYPTO_USER, err);
 		if (rc == 0)
 			rc = partition_apply_share(key, name, err);

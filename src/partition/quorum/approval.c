@@ -132,9 +132,13 @@ static int find_signer(const struct partition *partition,
     struct user_row *user, struct error *err)
 {
 	bool found = false;
-	int rc = store_user_get(
-	    partition->store, partition->row.id, signature->username, user, &found, err);
+	char name[USERNAME_MAX + 1];
+	int rc;
 
+	memcpy(name, signature->username, sizeof(name));
+	rc = partition_user_spelling(partition, signature->username, name, err);
+	if (rc == 0)
+		rc = store_user_get(partition->store, partition->row.id, name, user, &found, err);
 	if (rc != 0)
 		return rc;
 	if (!found)

@@ -20,6 +20,39 @@ int partition_user_list(
 	return store_user_list(partition->store, partition->row.id, users, count, err);
 }
 
+/* Returns true if two spellings of one name have an uppercase "I" in the same positions. */
+static bool has_same_uppercase_i(const char *stored, const char *typed)
+{
+	for (size_t i = 0; stored[i] != '\0'; i++) {
+		if ((stored[i] == 'I') != (typed[i] == 'I'))
+			return false;
+	}
+	return true;
+}
+
+int partition_user_spelling(const struct partition *partition, const char *typed,
+    char name[USERNAME_MAX + 1], struct error *err)
+{
+	struct user_row user, *users = NULL;
+	size_t count = 0;
+	bool found = false;
+	int rc;
+
+	if (!strchr(name, 'i'))
+		return 0;
+	rc = store_user_get(partition->store, partition->row.id, name, &user, &found, err);
+	if (rc != 0 || (found && !strchr(typed, 'I')))
+		return rc;
+	rc = store_user_spellings(partition->store, partition->row.id, name, &users, &count, err);
+	/* If several users have this name, the typed spelling selects one of them. */
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		if ((!found && count == 1) || has_same_uppercase_i(users[i].name, typed))
+			memcpy(name, users[i].name, sizeof(users[i].name));
+	}
+	free(users);
+	return rc;
+}
+
 int partition_user_find(const struct partition *partition, const char *name, enum user_role role,
     struct user_row *user, struct error *err)
 {

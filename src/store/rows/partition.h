@@ -90,6 +90,9 @@ bool user_row_has_key(const struct user_row *user, const void *spki, size_t len)
 /* Lists the users in creation order. The caller must free *rows. */
 MUST_CHECK int store_user_list(struct store *store, int64_t partition, struct user_row **rows,
     size_t *count, struct error *err);
+/* Lists the users whose name equals 'name' if each "I" is read as "i". */
+MUST_CHECK int store_user_spellings(struct store *store, int64_t partition, const char *name,
+    struct user_row **rows, size_t *count, struct error *err);
 MUST_CHECK int store_user_get(struct store *store, int64_t partition, const char *name,
     struct user_row *row, bool *found, struct error *err);
 /*

@@ -84,6 +84,18 @@ int store_user_list(struct store *store, int64_t partition, struct user_row **ro
 	return rc ? rc : sql_list(store, s, &user_reader, &partition, rows, count, err);
 }
 
+int store_user_spellings(struct store *store, int64_t partition, const char *name,
+    struct user_row **rows, size_t *count, struct error *err)
+{
+	struct db_rows *s = NULL;
+	int rc = db_query(store->db, err, &s,
+	    "SELECT " USER_COLUMNS " FROM \"user\""
+	    " WHERE partition = ? AND replace(name, 'I', 'i') = ?",
+	    "it", partition, name);
+
+	return rc ? rc : sql_list(store, s, &user_reader, &partition, rows, count, err);
+}
+
 static const char get_user[] =
     "SELECT " USER_COLUMNS " FROM \"user\" WHERE partition = ? AND name = ?";
 

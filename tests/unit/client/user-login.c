@@ -223,6 +223,50 @@ START_TEST(only_the_first_hsm_can_end_a_login_for_a_wrong_password)
 }
 END_TEST
 
+/* Stores a copy of alice under a name that isn't normalized, as 0.9.0 did in a Turkish locale. */
+static void copy_alice_as(const char *name)
+{
+	struct store *store = estate_store(estate);
+
+	look();
+	succeed(store_begin(store, STORE_NO_FLUSH, &err));
+	for (size_t i = 0; i < connection->n_links; i++) {
+		const int64_t partition = connection->links[i].hsm.partition;
+		struct user_row user;
+		bool found = false;
+
+		succeed(store_user_get(store, partition, "alice", &user, &found, &err));
+		(void)snprintf(user.name, sizeof(user.name), "%s", name);
+		succeed(store_user_add(store, partition, &user, &err));
+	}
+	succeed(store_commit(store, &err));
+}
+
+static void expect_login_as(const char *typed, const char *stored)
+{
+	succeed(client_login(connection, typed, ROLE_CRYPTO_USER, &password, &err));
+	ck_assert_str_eq(connection_username(connection), stored);
+	succeed(client_logout(connection, &err));
+}
+
+START_TEST(a_user_who_was_stored_in_a_turkish_locale_still_works)
+{
+	copy_alice_as("cI_user");
+	copy_alice_as("alIce");
+	expect_login_as("CI_user", "cI_user");
+	expect_login_as("ci_user", "cI_user");
+	expect_login_as("ALICE", "alIce");
+	expect_login_as("Alice", "alice");
+
+	log_in("admin", ROLE_ADMIN);
+	refuse(user_create(connection, "ci_user", ROLE_CRYPTO_USER, &password, NULL, &err),
+	    ERR_USER_EXISTS, "exists");
+	succeed(user_delete(connection, "alIce", ROLE_CRYPTO_USER, NULL, &err));
+	succeed(client_logout(connection, &err));
+	expect_login_as("ALICE", "alice");
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("client-user-login");
@@ -239,6 +283,7 @@ int main(void)
 	tcase_add_test(tests, a_lock_takes_precedence_over_a_later_wrong_password);
 	tcase_add_test(tests, a_lock_on_one_hsm_rejects_the_login_unless_the_guess_is_wrong);
 	tcase_add_test(tests, only_the_first_hsm_can_end_a_login_for_a_wrong_password);
+	tcase_add_test(tests, a_user_who_was_stored_in_a_turkish_locale_still_works);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }
