@@ -87,6 +87,12 @@ void application_end_search(struct application *application, struct connection *
 bool application_report_empty_search(struct application *application, struct connection *connection,
     const struct key_filter *filter, const char *message);
 /*
+ * Reports a search that failed because no user had logged in. The error is secondary, and
+ * application_end_search() can withdraw it.
+ */
+void application_report_early_search(
+    struct application *application, const char *failure, const char *cause, const char *fix);
+/*
  * Tells the user why a key search returned no results, and logs the explanation. Does nothing if
  * key_explain_absence() can't determine the reason.
  */

@@ -115,7 +115,7 @@ static bool is_failed_work(const char *name, CK_RV code)
 		return false;
 	return code != CKR_OK && code != CKR_SIGNATURE_INVALID && code != CKR_BUFFER_TOO_SMALL &&
 	       code != CKR_ATTRIBUTE_TYPE_INVALID && code != CKR_ATTRIBUTE_SENSITIVE &&
-	       code != CKR_OPERATION_NOT_INITIALIZED;
+	       code != CKR_OPERATION_NOT_INITIALIZED && !cause_is_harmless();
 }
 
 static void tell_drill(const char *name, CK_RV code)

@@ -390,6 +390,27 @@ static void collect_match(void *context, const struct key_view *key)
 	}
 }
 
+/*
+ * Decides whether a search before the login finds nothing or fails. On AWS, libp11 reports that
+ * this search failed, logs in, and searches again (issue 421 of mtrojnar/osslsigncode). The failure
+ * is therefore routine, and matters only if the application never searches after a login.
+ */
+static struct result search_before_login(void)
+{
+	static const char fix[] = "Call C_Login before you search";
+	struct error err = ERROR_INIT;
+
+	if (!guess_holds(GUESS_PKCS11_SEARCH_BEFORE_LOGIN))
+		error_raise(&err, ERR_LAB,
+		    "The search failed because no user is logged in. This behavior is enabled by "
+		    "--guess PKCS11_SEARCH_BEFORE_LOGIN");
+	else if (leniency_check(LENIENCY_PKCS11_EARLY_SEARCH, &err) == 0)
+		return RESULT_OK;
+	application_report_early_search(&module.application,
+	    "C_FindObjectsInit returned CKR_USER_NOT_LOGGED_IN", err.text, fix);
+	return refuse_harmless(CKR_USER_NOT_LOGGED_IN, "%s" FIX "%s", err.text, fix);
+}
+
 static struct result search_keys(
     struct session *session, struct search *search, const CK_ATTRIBUTE *template, CK_ULONG count)
 {
@@ -400,11 +421,8 @@ static struct result search_keys(
 	size_t n_candidates = 0;
 	int rc = key_search(connection, filter, &session->found, &n_candidates, &err);
 
-	if (hides_keys(session, (enum error_code)rc) && !certificate_store_is_enabled(session) &&
-	    !guess_holds(GUESS_PKCS11_SEARCH_BEFORE_LOGIN))
-		return refuse(CKR_USER_NOT_LOGGED_IN,
-		    "The search failed because no user is logged in. This behavior is enabled by "
-		    "--guess PKCS11_SEARCH_BEFORE_LOGIN" FIX "Call C_Login before you search");
+	if (hides_keys(session, (enum error_code)rc) && !certificate_store_is_enabled(session))
+		return search_before_login();
 	/* A search for certificates doesn't require a login. */
 	if (hides_keys(session, (enum error_code)rc) ||
 	    (rc == ERR_USER_REQUIRED &&

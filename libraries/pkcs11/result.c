@@ -137,6 +137,11 @@ void log_harmless_cause(const char *format, ...)
 	va_end(args);
 }
 
+bool cause_is_harmless(void)
+{
+	return latest.is_harmless;
+}
+
 struct error *cause_save(void)
 {
 	struct error *copy = malloc(sizeof(*copy));

@@ -55,6 +55,8 @@ void log_cause(const char *format, ...) PRINTF_LIKE(1, 2);
 #define refuse_harmless(code, ...)                                                                 \
 	(log_harmless_cause("" __VA_ARGS__), (struct result){.logged_code = (code)})
 void log_harmless_cause(const char *format, ...) PRINTF_LIKE(1, 2);
+/* Returns true if this thread's most recent failure came from refuse_harmless(). */
+bool cause_is_harmless(void);
 
 /*
  * Use these functions to report an error in a later PKCS #11 call. cause_save() returns a copy of

@@ -221,6 +221,20 @@ bool application_report_empty_search(struct application *application, struct con
 	return true;
 }
 
+void application_report_early_search(
+    struct application *application, const char *failure, const char *cause, const char *fix)
+{
+	const struct diagnostic diagnostic = {.kind = DIAGNOSTIC_SECONDARY_ERROR,
+	    .failure = failure,
+	    .cause = cause,
+	    .fix = fix,
+	    .request = SEARCH_WITHOUT_LOGIN};
+
+	/* Remember the search, so that withdraw_search() finds it. */
+	(void)is_new_note(application, SEARCH_WITHOUT_LOGIN);
+	application_send_to_run(application, diagnostic);
+}
+
 void application_explain_empty_search(
     struct application *application, struct connection *connection, const struct key_filter *filter)
 {

@@ -15,6 +15,8 @@ sys.stdout.buffer.write(struct.pack("<4s5I2B5H", b"MSCF", 0, 72, 0, 44, 0, 3, 1,
                         struct.pack("<I2H", 62, 1, 0) + struct.pack("<2I4H2s", 2, 0, 0, 0, 0, 0, b"a") +
                         struct.pack("<I2H2s", 0, 2, 2, b"hi"))
 END
+# In strict mode, as on AWS, libp11 must recover from a failed search before the login.
+localhsm set strict on >/dev/null
 osslsigncode sign -pkcs11module "$MODULE" -certs web.pem \
 	-key 'pkcs11:token=hsm1;object=web;type=private' -pass "$PIN" -h sha256 -in in.cab -out out.cab >sign.log 2>&1 ||
 	fail "$(cat sign.log)"

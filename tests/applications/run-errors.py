@@ -34,6 +34,24 @@ with rejected: session.call("C_Encrypt", b"data", 4, ck.buffer(bytes(64)), ctype
                 r"  Cause: .*CKA_PRIVATE.*\n  Fix: .*--private")):
             self.assertRegex(error, pattern)
 
+    def test_strict_mode_rejects_a_search_before_the_login(self):
+        search = "session = module.open()\nwith rejected: session.find({ck.CLASS: ck.PRIVATE_KEY})\n"
+        self.assertEqual("", self.summary(search, prelude=LOAD))
+        self.estate.lab_command("set", "strict", "on")
+        self.assertRegex(self.summary(search, prelude=LOAD),
+                         r"Error 1 of 1: C_FindObjectsInit returned CKR_USER_NOT_LOGGED_IN.*\n"
+                         r"  Cause: Strict mode.*\n  Fix: Call C_Login")
+        with self.subTest("The application recovers, as libp11 does."):
+            recover = "session.login(PIN)\nsession.find({})"
+            self.assertEqual("", self.summary(search * 2 + recover, prelude=LOAD))
+            self.assertEqual("", self.summary(search + recover, "--fail-on", "any", status=0, prelude=LOAD))
+        with self.subTest("The login fails."):
+            self.assertIn("Error 1 of 2: C_Login",
+                          self.summary(search + 'with rejected: session.login("alice:wrong-pass")', prelude=LOAD))
+        with self.subTest("Certificate storage allows the search."):
+            self.estate.run("configure-pkcs11", "--enable-certificate-storage", check=True)
+            self.assertEqual("", self.summary(search, prelude=LOAD))
+
     def test_a_fix_shows_the_name_of_the_cluster(self):
         cluster = self.estate.clusters["source"]
         self.estate.lab_command("cloudhsmv2", "tag-resource", "--resource-id", cluster, "--tag-list",

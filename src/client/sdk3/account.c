@@ -95,8 +95,8 @@ static int change_each(struct hsm_link *link, void *context, struct error *err)
 		request.public_key_len = authdata->public_key.len;
 		request.signature = token_proof_for(&authdata->proofs, link->session.challenge);
 	}
-	return change->apply(&link->partition, &link->session, name,
-	    change->account->role, &request, change->approval, err);
+	return change->apply(&link->partition, &link->session, name, change->account->role,
+	    &request, change->approval, err);
 }
 
 static int send_change(struct connection *connection, struct change *change, struct error *err)

@@ -219,14 +219,20 @@ static void add_diagnostic(struct summary *summary, const struct diagnostic *dia
 	list_of(summary, diagnostic)->occurrences++;
 }
 
-static void withdraw_request(const struct group_list *list, uint32_t request)
+static void withdraw_request(struct group_list *list, uint32_t request)
 {
 	for (size_t i = 0; i < list->count; i++) {
 		struct group *group = list->items[i].group;
 
 		if (group->first.request != request)
 			continue;
-		group->n_withdrawn += group->n_repeats;
+		if (group->first.kind == DIAGNOSTIC_SECONDARY_ERROR) {
+			/* The error was harmless, like libp11's search before its login. */
+			group->count -= group->n_repeats;
+			list->occurrences -= group->n_repeats;
+		} else {
+			group->n_withdrawn += group->n_repeats;
+		}
 		group->last_line = group->previous_line;
 		group->first.request = 0;
 	}
@@ -276,6 +282,11 @@ static int read_file(struct summary *summary, const char *path, struct error *er
 static bool is_withdrawn(const struct group *group)
 {
 	return group->n_withdrawn >= group->count;
+}
+
+static bool is_empty(const struct group *group)
+{
+	return group->count == 0;
 }
 
 static bool is_routine(const struct group *group)
@@ -708,6 +719,7 @@ int run_summarize_diagnostics(
 	int rc = read_file(&summary, workspace_path(scratch, DIAGNOSTICS_FILE, path), err);
 
 	if (rc == 0) {
+		remove_if(&summary.errors, is_empty);
 		request->has_fatal_errors = request->fails_on_error && summary.errors.count > 0;
 		choose_all(&summary);
 		request->n_warnings = summary.warnings.count;

@@ -107,6 +107,7 @@ TESTED_IN = {
     **dict.fromkeys([name for name in LENIENCIES if name.startswith("PKCS11_")] + ["SHORT_SECRET", "SHARED_DERIVE"],
                     "applications/pkcs11-strict.py"),
     "OPENSSL_SHARED_PIN": "applications/openssl-server.sh",
+    "PKCS11_EARLY_SEARCH": "applications/run-errors.py",
     "PKCS11_STORED_HANDLE": "applications/pkcs11-handles.py",
 
     **dict.fromkeys(["KMS_GRANT_PRINCIPAL", "KMS_RETIRE_BY_ID"], "aws/kms_grants.py"),
@@ -115,6 +116,7 @@ TESTED_IN = {
     **dict.fromkeys(["KMS_ROTATION_STATUS", "KMS_DISCONNECT_AGAIN"], "aws/kms_key_store.py"),
 
     "JCE_AVAILABILITY_OPTION": "java/src/Controlled.java",
+    "JCE_GENERATOR_MATERIAL": "java/src/Controlled.java",
     "JCE_SECOND_PROVIDER": "java/src/Controlled.java",
     "JCE_SOFTWARE_KEY": "java/src/Controlled.java",
 }

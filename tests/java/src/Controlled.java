@@ -9,15 +9,18 @@ import com.amazonaws.cloudhsm.jce.provider.CloudHsmProviderConfig;
 import com.amazonaws.cloudhsm.jce.provider.CloudHsmServer;
 import com.amazonaws.cloudhsm.jce.provider.KeyStoreWithAttributes;
 import com.amazonaws.cloudhsm.jce.provider.OptionalParameters;
+import com.amazonaws.cloudhsm.jce.provider.attributes.EcParams;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.InvalidAlgorithmParameterException;
 import java.security.InvalidKeyException;
 import java.security.Key;
 import java.security.KeyStore;
 import java.security.Provider;
 import java.security.Security;
+import java.security.interfaces.ECPublicKey;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.FutureTask;
@@ -183,13 +186,27 @@ class Controlled extends Program {
         byte[] code = mac(hsm(), "AESCMAC", clear, DATA);
         useOneHsm(estate, false);
         same(null, hsm().getService("KeyAgreement", "ECDH"));
+        var p521 = (ECPublicKey) generatePair("EC", map("EC_PARAMS", EcParams.EC_CURVE_SECP521), map()).getPublic();
+        same(521, p521.getParams().getOrder().bitLength());
+        var point = p521.getW();
+        List<Action> withMaterial = List.of(() -> p256("EC_POINT", point),
+                () -> generatePair("EC", map("EC_PARAMS", EcParams.EC_CURVE_SECP521, "EC_POINT", point), map()),
+                () -> generate(hsm(), "AES", "SIZE", 128, "VALUE", random(16)));
+        for (Action action : withMaterial) {
+            action.run();
+        }
         String log = logOf(estate);
         for (String text : List.of("stored in Java memory", "allows a second call", "sets KEY_AVAILABILITY_CHECK",
-                "-Dlocalhsm.jce.ecdh-without-kdf=true")) {
+                "contain key material", "-Dlocalhsm.jce.ecdh-without-kdf=true")) {
             check(log.contains(text), text);
         }
 
         estate.strict(true).reset();
+        for (Action action : withMaterial) {
+            refused(InvalidAlgorithmParameterException.class, "contain key material", action);
+        }
+        rsa("with-public-exponent", false);
+        SecretKeyFactory.getInstance("AES", hsm()).generateSecret(map("VALUE", random(16)));
         refused(InvalidKeyException.class, "translateKey", () -> mac(hsm(), "AESCMAC", clear, DATA));
         same(code, mac(hsm(), "AESCMAC", SecretKeyFactory.getInstance("AES", hsm()).translateKey(clear), DATA));
         refused(ProviderInitializationException.class, "already initialized", CloudHsmProvider::new);

@@ -3,12 +3,15 @@ package com.amazonaws.cloudhsm.jce.provider;
 import static localhsm.internal.Rejection.reported;
 
 import com.amazonaws.cloudhsm.jce.jni.MldsaAlgorithm;
+import com.amazonaws.cloudhsm.jce.jni.Session;
+import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
 import com.amazonaws.cloudhsm.jce.provider.attributes.EcParams;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyType;
 import com.amazonaws.cloudhsm.jce.provider.attributes.ObjectClassType;
 import java.math.BigInteger;
+import java.security.InvalidAlgorithmParameterException;
 import java.security.spec.ECPoint;
 import java.security.spec.InvalidKeySpecException;
 import java.util.ArrayList;
@@ -19,6 +22,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
+import localhsm.internal.Refusal;
 
 /** Holds a copy of an application's key attributes, and converts them to the syntax of the native library. */
 final class Attributes {
@@ -29,6 +33,11 @@ final class Attributes {
             ObjectClassType.SECRET_KEY,
                     List.of(KeyAttribute.ENCRYPT, KeyAttribute.DECRYPT, KeyAttribute.WRAP, KeyAttribute.UNWRAP));
 
+    /** The attributes that contain key material. PUBLIC_EXPONENT is omitted, because it is a generator's parameter. */
+    private static final List<KeyAttribute> MATERIAL = List.of(KeyAttribute.VALUE, KeyAttribute.EC_POINT,
+            KeyAttribute.MODULUS, KeyAttribute.PRIVATE_EXPONENT, KeyAttribute.PRIME_P, KeyAttribute.PRIME_Q,
+            KeyAttribute.PRIME_EXPONENT_P, KeyAttribute.PRIME_EXPONENT_Q, KeyAttribute.CRT_COEFFICIENT);
+
     private final Map<KeyAttribute, Object> values = new EnumMap<>(KeyAttribute.class);
 
     Attributes() {}
@@ -37,6 +46,22 @@ final class Attributes {
         for (KeyAttribute attribute : KeyAttribute.values()) {
             with(attribute, map.get(attribute));
         }
+    }
+
+    /** Copies the attributes of a key to be generated. In strict mode, rejects attributes that contain key material. */
+    static Attributes forGenerator(Session session, KeyAttributesMap map) throws InvalidAlgorithmParameterException {
+        Attributes given = new Attributes(map);
+        List<String> names = MATERIAL.stream().filter(given.values::containsKey).map(KeyAttribute::name).toList();
+        if (!names.isEmpty()) {
+            String fix = "Remove " + String.join(", ", names) + " from the generator's attributes. To import existing"
+                    + " key material, use KeyFactory or SecretKeyFactory.";
+            try {
+                session.callWithFixes(Map.of("STRICT", fix), "check-leniency", "generator-material");
+            } catch (InternalException e) {
+                throw Refusal.of(e).asCauseOf(new InvalidAlgorithmParameterException(e.getMessage()));
+            }
+        }
+        return given;
     }
 
     Attributes with(KeyAttribute attribute, Object value) {

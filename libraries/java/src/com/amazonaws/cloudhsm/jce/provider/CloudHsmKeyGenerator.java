@@ -46,7 +46,7 @@ final class CloudHsmKeyGenerator extends KeyGeneratorSpi {
         if (!(spec instanceof KeyAttributesMap map)) {
             throw reported(new InvalidAlgorithmParameterException("The parameters must be a KeyAttributesMap"));
         }
-        Attributes given = new Attributes(map);
+        Attributes given = Attributes.forGenerator(session, map);
         boolean isImplied = impliedBits != 0 && given.get(KeyAttribute.SIZE) == null;
         length = isImplied ? impliedBits / 8 : given.length(kind, InvalidAlgorithmParameterException::new);
         attributes = given;

@@ -49,7 +49,7 @@ final class CloudHsmKeyPairGenerator extends KeyPairGeneratorSpi {
     @Override
     public void initialize(AlgorithmParameterSpec spec, SecureRandom unused) throws InvalidAlgorithmParameterException {
         if (spec instanceof KeyPairAttributesMap pair) {
-            set(new Attributes(pair.getPublic()), new Attributes(pair.getPrivate()),
+            set(Attributes.forGenerator(session, pair.getPublic()), Attributes.forGenerator(session, pair.getPrivate()),
                     InvalidAlgorithmParameterException::new);
         } else {
             set(implied(spec), new Attributes(), InvalidAlgorithmParameterException::new);

@@ -20,7 +20,7 @@ enum Curve {
     SECP256R1(256, EcParams.EC_CURVE_PRIME256),
     SECP256K1(256, EcParams.EC_CURVE_SECP256),
     SECP384R1(384, EcParams.EC_CURVE_PRIME384),
-    SECP521R1(521, EcParams.EC_CURVE_PRIME521);
+    SECP521R1(521, EcParams.EC_CURVE_SECP521);
 
     final String word = name().toLowerCase(Locale.ROOT);
     private final int bits;
