@@ -146,7 +146,8 @@ class Lab:
         self.estates = {}
         os.makedirs(self.bin)
         for program in programs:
-            shutil.copy2(program, self.bin)
+            # Some tests run the programs as other users, even if the build's umask was 077.
+            os.chmod(shutil.copy2(program, self.bin), 0o755)
         if python := os.environ.get("LOCALHSM_TEST_PYTHON"):
             # Only the runbook's launcher passes the options -I and -S.
             self._wrap_python(f'"-I -S "*) exec {shlex.quote(python)} "$@"')

@@ -5,7 +5,7 @@
 # install_programs DIRECTORY: copies the built programs to DIRECTORY, and stores their paths in the array 'programs'.
 install_programs() {
 	IFS=: read -ra programs <<<"$LOCALHSM_TEST_PROGRAMS"
-	cp "${programs[@]}" "$1"
+	install -m 755 "${programs[@]}" "$1"
 	if [ -n "${LOCALHSM_TEST_DATABASE-}" ]; then
 		mkdir "$1/real"
 		mv "$1/localhsm" "$1/real"

@@ -103,7 +103,7 @@ class SetAccessTest(lab.LabTest):
         self.run_as(MEMBER, USE)
 
     def test_kill_at_each_step(self):
-        breaker = f"LD_PRELOAD={shutil.copy(BREAKER, self.estate.work)}"
+        breaker = f"LD_PRELOAD={shutil.copyfile(BREAKER, self.estate.path('breaker.so'))}"
         for before, command in ((CLOSE, OPEN), (OPEN, MOVE), (OPEN, CLOSE)):
             self.run_as(OWNER, before)
             self.run_as(OWNER, f"{breaker} BREAK_TRACE=trace {command}")

@@ -17,7 +17,7 @@ fi
 step 'what the package leaves'
 mount -t tmpfs -o mode=755 none /opt
 mkdir -p /opt/cloudhsm/{bin,etc,run}
-install -m 755 "$lab"/bin/* /opt/cloudhsm/bin
+cp "$lab"/bin/* /opt/cloudhsm/bin
 rm "$lab"/bin/*
 cat >/opt/cloudhsm/etc/cloudhsm-cli.cfg <<'END'
 {
