@@ -1,11 +1,13 @@
 /* Identifies a pasted look-alike character that may have caused a command to fail. */
 #include "cli/confusable.h"
 
-#include "base/bytes.h"
+#include "base/encoding.h"
+#include "base/text.h"
 #include "base/utf8.h"
 #include "cli/args.h"
 #include "cli/output.h"
 #include "cli/parse.h"
+#include "cli/shell.h"
 #include "cli/tokenise.h"
 
 #include <inttypes.h>
@@ -15,6 +17,7 @@
 #define USE_SPACE "Type a plain space instead"
 #define USE_HYPHEN "Type an ASCII hyphen ('-') instead"
 #define USE_QUOTE "Use a straight quote, ' or \", instead"
+#define USE_UTF8 "Set the encoding of your terminal or file to UTF-8"
 #define REMOVE "Remove it"
 
 struct confusable {
@@ -67,16 +70,20 @@ static const struct confusable *find_confusable(const char *character, size_t le
 	return utf8_is_control(character, len) ? &control : &invisible;
 }
 
-static void print_note(const char *location, const char *description, const char *advice)
+/* Prints a note, and saves it for the summary of 'localhsm run'. */
+static void print_note(
+    struct shell *shell, const char *location, const char *description, const char *advice)
 {
-	struct bytes message = BYTES_INIT;
+	struct error_words *note = &shell->diagnosis.note;
 
-	bytes_append_format(&message, "Note: %s contains %s. %s.\n", location, description, advice);
-	output_message(bytes_text(&message), message.len);
-	bytes_done(&message);
+	(void)snprintf(note->text, sizeof(note->text), "Note: %s contains %s. %s.\n", location,
+	    description, advice);
+	output_message(note->text, strlen(note->text));
 }
 
-bool confusable_report(const char *location, const char *text)
+/* Returns the character that was reported, or NULL. */
+static const char *report_first(
+    struct shell *shell, const char *location, const char *text, bool ignores_carriage_returns)
 {
 	char description[64];
 
@@ -87,43 +94,75 @@ bool confusable_report(const char *location, const char *text)
 		if (len == 0) {
 			(void)snprintf(description, sizeof(description), "the byte 0x%02X",
 			    (unsigned char)*text);
-			print_note(location, description,
-			    "Set the encoding of your terminal or "
-			    "file to UTF-8");
-			return true;
+			print_note(shell, location, description, USE_UTF8);
+			return text;
 		}
-		if (found) {
+		if (found && !(ignores_carriage_returns && *text == '\r')) {
 			(void)snprintf(description, sizeof(description), "U+%04" PRIX32 " (%s)",
 			    utf8_code(text, len), found->name);
-			print_note(location, description, found->advice);
-			return true;
+			print_note(shell, location, description, found->advice);
+			return text;
 		}
 		text += len;
 	}
-	return false;
+	return NULL;
 }
 
-static bool report_word(const struct words *words, size_t index)
+void confusable_report_answer(struct shell *shell, const char *answer)
+{
+	(void)report_first(shell, "the answer", answer, false);
+}
+
+void confusable_report_line(struct shell *shell, const struct secret *line)
+{
+	/* A session accepts CR LF line endings, so a carriage return is never the cause. */
+	if (strlen(secret_text(line)) == line->len)
+		(void)report_first(shell, "the line", secret_text(line), true);
+	else
+		print_note(
+		    shell, "the line", "a NUL byte, so the input is probably UTF-16", USE_UTF8);
+}
+
+/*
+ * The summary of 'localhsm run' ends up in CI logs, so it doesn't identify a character that might
+ * be a deliberate part of a secret.
+ */
+static bool report_value(
+    struct shell *shell, const char *location, const char *value, bool is_secret)
+{
+	const char *found = report_first(shell, location, value, false);
+
+	if (found && is_secret && *found != '\r' && !starts_with(found, UTF8_BOM))
+		shell->diagnosis.note = (struct error_words){
+		    "Note: a secret value contains an invisible or look-alike character. The "
+		    "command's standard error identifies the character."};
+	return found != NULL;
+}
+
+static bool report_word(
+    struct shell *shell, const struct words *words, const struct parsed *parsed, size_t index)
 {
 	const char *word = words->at[index];
 	char location[32];
 
 	(void)snprintf(location, sizeof(location), "word %zu", index + 1);
 	if (index + 1 < words->count || (strcmp(word, " ") != 0 && strcmp(word, "\t") != 0))
-		return confusable_report(location, word);
-	print_note(location, *word == ' ' ? "only U+0020 (space)" : "only U+0009 (tab)",
+		return report_value(shell, location, word,
+		    parsed->uses && parsed->uses[index].kind == VALUE_SECRET);
+	print_note(shell, location, *word == ' ' ? "only U+0020 (space)" : "only U+0009 (tab)",
 	    "To continue a command on the next line, end the line with a backslash and nothing "
 	    "after it");
 	return true;
 }
 
-void confusable_report_words(const struct words *words, const struct parsed *parsed)
+void confusable_report_words(
+    struct shell *shell, const struct words *words, const struct parsed *parsed)
 {
 	if (parsed->outcome == PARSE_USAGE && parsed->usage.at < words->count &&
-	    report_word(words, parsed->usage.at))
+	    report_word(shell, words, parsed, parsed->usage.at))
 		return;
 	for (size_t i = 0; i < words->count; i++) {
-		if (report_word(words, i))
+		if (report_word(shell, words, parsed, i))
 			return;
 	}
 	/* Secret values have been wiped from argv by now, so check the parser's copies of them. */
@@ -131,7 +170,7 @@ void confusable_report_words(const struct words *words, const struct parsed *par
 		const struct secret *secret;
 
 		for (size_t j = 0; (secret = args_secret_at(&parsed->args, i, j)) != NULL; j++) {
-			if (confusable_report("a secret value", secret_text(secret)))
+			if (report_value(shell, "a secret value", secret_text(secret), true))
 				return;
 		}
 	}

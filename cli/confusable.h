@@ -5,21 +5,19 @@
 #ifndef LOCALHSM_CLI_CONFUSABLE_H
 #define LOCALHSM_CLI_CONFUSABLE_H
 
-#include <stdbool.h>
-
 struct parsed;
+struct secret;
+struct shell;
 struct words;
 
 /*
- * Prints a note on standard error about the first invisible or look-alike character in 'text'.
- * 'location' names the text in the note, such as "the line". Returns false if there is no such
- * character.
+ * These functions print a note on standard error about the first invisible or look-alike character
+ * in an answer to a question, a rejected line, or the arguments of a failed command. Call them
+ * before diagnose_command() or diagnose_line(), which pass the note to 'localhsm run'.
  */
-bool confusable_report(const char *location, const char *text);
-/*
- * Prints a note about the first invisible or look-alike character in the arguments of a failed
- * command.
- */
-void confusable_report_words(const struct words *words, const struct parsed *parsed);
+void confusable_report_answer(struct shell *shell, const char *answer);
+void confusable_report_line(struct shell *shell, const struct secret *line);
+void confusable_report_words(
+    struct shell *shell, const struct words *words, const struct parsed *parsed);
 
 #endif

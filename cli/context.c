@@ -74,7 +74,7 @@ int shell_input_error(const struct shell *shell, struct error *err)
 void shell_note_answer(struct shell *shell, const struct secret *answer)
 {
 	redaction_withhold(&shell->redaction, secret_text(answer));
-	confusable_report("the answer", secret_text(answer));
+	confusable_report_answer(shell, secret_text(answer));
 }
 
 int shell_ask_secret(

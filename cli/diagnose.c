@@ -38,6 +38,16 @@ static void append_sentences(struct bytes *out, const char *text)
 	}
 }
 
+/* Moves the note about an unusual character, if there is one, to the end of an error's cause. */
+static void take_note(struct diagnosis_state *state, struct bytes *cause)
+{
+	if (state->note.text[0] != '\0' && cause->len > 0 &&
+	    !strchr(".?", cause->data[cause->len - 1]))
+		bytes_append_char(cause, '.');
+	append_sentences(cause, state->note.text);
+	state->note.text[0] = '\0';
+}
+
 void diagnose_hint(struct shell *shell, const char *text)
 {
 	if (diagnostic_path())
@@ -192,6 +202,7 @@ static void report_error(struct shell *shell, const struct words *words,
 	} else {
 		explain_error(shell, words, parsed, hides_message, &cause, &fix);
 	}
+	take_note(state, &cause);
 	if (is_login) {
 		bytes_append_text(&state->login_cause, bytes_text(&cause));
 		bytes_append_text(&state->login_fix, bytes_text(&fix));
@@ -243,14 +254,20 @@ void diagnose_command(struct shell *shell, const struct words *words, const stru
 		report_error(shell, words, parsed, hides_message, is_login, &diagnostic);
 	else
 		report_success(shell, parsed->path, &diagnostic);
+	state->note.text[0] = '\0';
 }
 
-void diagnose_line(const struct shell *shell, const char *cause, const char *fix)
+void diagnose_line(struct shell *shell, const char *cause, const char *fix)
 {
+	struct bytes text = BYTES_INIT;
+
+	bytes_append_text(&text, cause);
+	take_note(&shell->diagnosis, &text);
 	diagnostic_send(&(struct diagnostic){.kind = DIAGNOSTIC_ERROR,
 	    .library = shell->program->name,
 	    .failure = "The session rejected a line",
-	    .cause = cause,
+	    .cause = bytes_text(&text),
 	    .fix = fix,
 	    .is_mistake = true});
+	bytes_done(&text);
 }

@@ -22,6 +22,8 @@ struct diagnosis_state {
 	struct bytes login_cause, login_fix;
 	/* The hint for the current command's error, in a form that can't quote an argument. */
 	struct error_words general_hint;
+	/* The note about an unusual character in the current command or line, or an empty text. */
+	struct error_words note;
 	bool is_mistake;     /* Set by context_report_mistake(). */
 	bool is_outside_run; /* Saves the later commands of a session from looking for the file. */
 };
@@ -41,6 +43,6 @@ void diagnose_fit_hint(
 void diagnose_command(struct shell *shell, const struct words *words, const struct parsed *parsed,
     bool has_failed, bool hides_message);
 /* Reports a line of a session that was rejected before it could be parsed as a command. */
-void diagnose_line(const struct shell *shell, const char *cause, const char *fix);
+void diagnose_line(struct shell *shell, const char *cause, const char *fix);
 
 #endif

@@ -447,7 +447,7 @@ int shell_run(struct shell *shell, const struct words *words, const struct parse
 	status = run_outcome(shell, words, parsed, rc, err);
 	explain_strictness(shell);
 	if (status != 0)
-		confusable_report_words(words, parsed);
+		confusable_report_words(shell, words, parsed);
 	record_end(shell, words, parsed, status, err);
 	return status;
 }

@@ -58,8 +58,11 @@ struct input {
 /*
  * Creates an input source that reads unedited lines from 'fd'. It stops reading after a line that
  * is longer than 'max' bytes. Returns NULL if memory runs out.
+ *
+ * If 'skips_bom' is true, a UTF-8 byte order mark at the start of the input is skipped, except on a
+ * terminal and in strict mode. Pass false if the first line is a password.
  */
-struct input *input_plain(int fd, size_t max);
+struct input *input_plain(int fd, size_t max, bool skips_bom);
 /*
  * Creates an input source with line editing, completion, and history. Returns NULL if the line
  * editor can't be initialized.

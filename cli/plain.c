@@ -1,6 +1,8 @@
 /* Lines from a pipe, a file or a here-document: no prompt, no history. */
 #include "cli/input.h"
 
+#include "base/encoding.h"
+#include "base/leniency.h"
 #include "base/secret.h"
 #include "cli/keyboard.h"
 
@@ -14,6 +16,7 @@ struct plain {
 	struct input input; /* first: the one is the other */
 	int fd;
 	size_t max;
+	bool skips_bom; /* This flag is cleared after the first line. */
 	size_t at, len; /* what of chunk is not read yet */
 	char chunk[16384];
 };
@@ -44,6 +47,17 @@ static bool fill(struct plain *plain)
 	return n > 0;
 }
 
+static enum input_result finish_line(struct plain *plain, struct secret *line)
+{
+	const size_t skipped = plain->skips_bom ? utf8_bom_length(line->data, line->len) : 0;
+
+	plain->skips_bom = false;
+	if (skipped == 0 || !leniency_allows(LENIENCY_SESSION_BYTE_ORDER_MARK))
+		return INPUT_LINE;
+	memmove(line->data, line->data + skipped, line->len - skipped);
+	return secret_resize(line, line->len - skipped) == 0 ? INPUT_LINE : INPUT_NO_MEMORY;
+}
+
 static enum input_result plain_read(
     struct input *input, const char *prompt, const char *before, struct secret *line)
 {
@@ -71,12 +85,12 @@ static enum input_result plain_read(
 		}
 		plain->at += len + (end ? 1 : 0);
 		if (end)
-			return INPUT_LINE;
+			return finish_line(plain, line);
 	}
 	/* Half a line may be half a command. */
 	if (plain->input.failure != 0)
 		return INPUT_FAILED;
-	return any ? INPUT_LINE : INPUT_END;
+	return any ? finish_line(plain, line) : INPUT_END;
 }
 
 static void plain_remember(struct input *input, const char *line)
@@ -101,7 +115,7 @@ static void plain_free(struct input *input)
 	free(plain);
 }
 
-struct input *input_plain(int fd, size_t max)
+struct input *input_plain(int fd, size_t max, bool skips_bom)
 {
 	struct plain *plain = calloc(1, sizeof(*plain));
 
@@ -113,6 +127,7 @@ struct input *input_plain(int fd, size_t max)
 	    .forget = plain_forget,
 	    .free = plain_free};
 	plain->fd = fd;
+	plain->skips_bom = skips_bom && !isatty(fd);
 	plain->max = isatty(fd) ? TERMINAL_LINE_MAX - 1 : max;
 	return &plain->input;
 }

@@ -30,7 +30,7 @@ static struct input *open_input(struct shell *shell)
 
 	if (isatty(STDIN_FILENO) && (isatty(STDOUT_FILENO) || isatty(STDERR_FILENO)))
 		input = input_edit(shell);
-	return input ? input : input_plain(STDIN_FILENO, shell_line_max(shell));
+	return input ? input : input_plain(STDIN_FILENO, shell_line_max(shell), true);
 }
 
 static void current_prompt(struct shell *shell, char *buffer, size_t size)
@@ -117,7 +117,7 @@ static bool misuses_end(const struct words *words)
 	return words->count > 1 && is_end(words->at[0]);
 }
 
-static void refuse_end(const struct shell *shell, const char *word, const struct secret *command)
+static void refuse_end(struct shell *shell, const char *word, const struct secret *command)
 {
 	struct bytes message = BYTES_INIT;
 
@@ -125,7 +125,7 @@ static void refuse_end(const struct shell *shell, const char *word, const struct
 	    "error: %s takes no arguments\n\nUsage: %s\n\nFor more information, try '--help'.\n",
 	    word, word);
 	output_message(bytes_text(&message), message.len);
-	confusable_report("the line", secret_text(command));
+	confusable_report_line(shell, command);
 	diagnose_line(shell, "The command that ends a session takes no arguments", "");
 	bytes_done(&message);
 }
@@ -270,13 +270,15 @@ static bool run_line(struct shell *shell, const struct piped *piped, const struc
 	    (words.has_dollar_quotes && leniency_check(LENIENCY_DOLLAR_QUOTES, &error) != 0)) {
 		words_done(&words);
 		refuse_line(&error, command);
+		confusable_report_line(shell, command);
 		/* The message of a usage error can quote part of a password. */
-		if (error.code == ERR_USAGE)
-			diagnose_line(shell, "The line has an unclosed quote, an invalid escape "
-			    "sequence, or a NUL byte", "Check the quoting of its passwords and labels");
+		if (strlen(secret_text(command)) < command->len)
+			diagnose_line(shell, "The line isn't UTF-8 text", "");
+		else if (error.code == ERR_USAGE)
+			diagnose_line(shell, "The line has an unclosed quote or an invalid escape "
+			    "sequence", "Check the quoting of its passwords and labels");
 		else
 			diagnose_line(shell, error.text, "");
-		confusable_report("the line", secret_text(command));
 		return remember_text(shell, command);
 	}
 	skip_program_name(shell->program, &words);
@@ -297,6 +299,7 @@ static int input_failed(struct shell *shell)
 	struct error error = ERROR_INIT;
 
 	shell_input_error(shell, &error);
+	diagnose_line(shell, error.text, error_advice(&error).text);
 	return shell_show_error(shell, &error);
 }
 

@@ -10,6 +10,11 @@
 
 #include <stddef.h>
 
+#define UTF8_BOM "\xef\xbb\xbf"
+
+/* Returns the length of the UTF-8 byte order mark at the start of the data, or 0 if there is none. */
+size_t utf8_bom_length(const void *data, size_t len);
+
 /* The characters of a file: where it has them, if it is in UTF-8, or else in a copy. */
 struct decoded {
 	const char *start; /* NUL-terminated if the data was */

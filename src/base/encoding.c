@@ -7,8 +7,6 @@
 #include <stdint.h>
 #include <string.h>
 
-static const unsigned char utf8_bom[] = {0xef, 0xbb, 0xbf};
-
 #define BYTE_ORDER_MARK 0xfeffU
 /*
  * Invalid UTF-16 or UTF-32 input is converted to this code point, which is also invalid in UTF-8. A
@@ -87,15 +85,23 @@ static int append_utf8(struct secret *out, uint32_t c)
 	return secret_append(out, character, utf8_write(c, character));
 }
 
+size_t utf8_bom_length(const void *data, size_t len)
+{
+	const size_t bom_len = strlen(UTF8_BOM);
+
+	return len >= bom_len && memcmp(data, UTF8_BOM, bom_len) == 0 ? bom_len : 0;
+}
+
 int decoded_open(struct decoded *text, const void *data, size_t len)
 {
+	const size_t bom_len = utf8_bom_length(data, len);
 	struct units units;
 	int rc = 0;
 
 	*text = (struct decoded){.start = len > 0 ? data : "", .len = len, .copy = SECRET_INIT};
-	if (len >= sizeof(utf8_bom) && memcmp(data, utf8_bom, sizeof(utf8_bom)) == 0) {
-		text->start += sizeof(utf8_bom);
-		text->len -= sizeof(utf8_bom);
+	if (bom_len > 0) {
+		text->start += bom_len;
+		text->len -= bom_len;
 		return 0;
 	}
 	if (len == 0 || !detect_encoding(data, len, &units))

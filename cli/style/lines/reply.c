@@ -101,10 +101,10 @@ void context_end_session(struct command_context *context)
 }
 
 static int read_answer(
-    struct shell *shell, const char *prompt, struct secret *answer, struct error *err)
+    struct shell *shell, const char *prompt, bool hidden, struct secret *answer, struct error *err)
 {
 	if (!shell->input)
-		shell->input = input_plain(STDIN_FILENO, shell_line_max(shell));
+		shell->input = input_plain(STDIN_FILENO, shell_line_max(shell), !hidden);
 	switch (shell->input ? shell_read(shell, prompt, NULL, answer) : INPUT_NO_MEMORY) {
 	case INPUT_LINE:
 		if (answer->len == 0 || answer->data[answer->len - 1] != '\r' ||
@@ -141,7 +141,7 @@ int reply_ask(struct reply *reply, const char *question, bool hidden, struct sec
 	secret_done(answer);
 	if (hidden && isatty(STDIN_FILENO))
 		return shell_ask_secret(question + prompt_start, "a pipe", answer, err);
-	rc = read_answer(reply->shell, question + prompt_start, answer, err);
+	rc = read_answer(reply->shell, question + prompt_start, hidden, answer, err);
 	if (rc == 0 && !hidden)
 		shell_note_answer(reply->shell, answer);
 	return rc;

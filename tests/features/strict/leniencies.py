@@ -91,6 +91,7 @@ TRIGGERS = {
                  "invalid value 'sha256' for '--mgf"),
     "PROGRAM_NAME": ("hsm2m", "lists_users 'cloudhsm-cli user list'", "unrecognized subcommand 'cloudhsm-cli'"),
     "DOLLAR_QUOTES": ("hsm2m", "lists_users \"user \\$'list'\"", "Strict mode rejects"),
+    "SESSION_BYTE_ORDER_MARK": ("hsm2m", r"lists_users $'\xef\xbb\xbfuser list\r'", "byte order mark"),
     "SESSION_EXIT": ("hsm2m", r"! lists_users $'exit\nuser list'", "unrecognized subcommand 'exit'"),
     "CONFIG_OPTION": ("hsm2m", "lists_users 'user list' --config $CONFIG", "unexpected argument '--config'"),
     "CONFIG_VARIABLE": ("hsm2m", "cp $CONFIG named; configure-cli -a 10.9.9.9; "
