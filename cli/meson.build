@@ -14,6 +14,7 @@ sources = files(
   'keyboard.c',
   'misplaced.c',
   'nearest.c',
+  'new-password.c',
   'output.c',
   'parse.c',
   'parse-check.c',

@@ -510,6 +510,8 @@ static int run_command(struct command_context *context, const struct args *args,
 	int rc = prepare(&run, &failure);
 
 	lab_plan_free(run.contents.plan);
+	if (rc == 0 && run.users.count > 0)
+		up_users_advise(context, &app->admin_password, &run.users);
 	up_users_done(&run.users);
 	bytes_done(&run.places);
 	if (rc == 0)

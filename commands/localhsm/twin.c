@@ -6,6 +6,7 @@
 #include "base/plural.h"
 #include "cli/args.h"
 #include "cli/interrupt.h"
+#include "cli/new-password.h"
 #include "cli/reply.h"
 #include "commands/common/roles.h"
 #include "commands/localhsm/advice.h"
@@ -201,6 +202,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	if (rc == 0)
 		rc = create_twins(context, args, &twin, reply, err);
 	saved_inventory_done(&twin);
+	new_password_advise(context, NULL, &passwords.common);
 	twin_passwords_done(&passwords);
 	return rc;
 }

@@ -4,6 +4,7 @@
 #include "base/array.h"
 #include "base/error.h"
 #include "cli/args.h"
+#include "cli/new-password.h"
 #include "lab/up.h"
 #include "localhsm/user.h"
 
@@ -80,6 +81,14 @@ int up_users_read(
 		(void)snprintf(place, sizeof(place), "--crypto-user number %zu", users->count);
 	error_prefix(err, place);
 	return rc;
+}
+
+void up_users_advise(struct command_context *context, const struct secret *admin_password,
+    const struct up_users *users)
+{
+	new_password_advise(context, "admin", admin_password);
+	for (size_t i = 0; i < users->count; i++)
+		new_password_advise(context, users->at[i].name, &users->at[i].password);
 }
 
 void up_users_done(struct up_users *users)

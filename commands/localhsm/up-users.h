@@ -7,8 +7,10 @@
 #include <stddef.h>
 
 struct args;
+struct command_context;
 struct error;
 struct lab_user;
+struct secret;
 
 struct up_users {
 	struct lab_user *at;
@@ -29,6 +31,9 @@ struct up_users {
  */
 MUST_CHECK int up_users_read(
     const struct args *args, unsigned option, struct up_users *users, struct error *err);
+/* Points out stray characters in the passwords of the admin and the crypto users. */
+void up_users_advise(struct command_context *context, const struct secret *admin_password,
+    const struct up_users *users);
 void up_users_done(struct up_users *users);
 
 #endif

@@ -361,6 +361,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	else if (rc == 0)
 		rc = make(context, args, request, region, reply, err);
 	free(region);
+	up_users_advise(context, &password, &users);
 	up_users_done(&users);
 	secret_done(&password);
 	return rc;

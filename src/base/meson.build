@@ -30,6 +30,7 @@ sources = files(
   'secret.c',
   'sentence.c',
   'source.c',
+  'stray.c',
   'text.c',
   'time.c',
   'utf8.c',

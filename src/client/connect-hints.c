@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/files.h"
 #include "base/quoted.h"
+#include "base/stray.h"
 #include "base/text.h"
 #include "localhsm/api-kms.h"
 #include "localhsm/cluster-name.h"
@@ -548,11 +549,11 @@ static void advise_unlock(const struct connection *connection, const char *name,
 }
 
 /*
- * The hint for a failed login is based only on the HSMs' user records. It never depends on the
- * password that was entered.
+ * The hint for a failed login is based on the HSMs' user records, and on any stray characters in
+ * the password. It never reveals how close that password is to the correct one.
  */
-void client_advise_login(
-    struct connection *connection, const char *name, enum user_role role, struct error *err)
+void client_advise_login(struct connection *connection, const char *name, enum user_role role,
+    const struct secret *password, struct error *err)
 {
 	struct account account;
 
@@ -586,10 +587,11 @@ void client_advise_login(
 		    "out.",
 		    name, connection_name_hsms(connection, account.differs).list,
 		    connection_name_hsms(connection, ~account.differs).list, ADMIN_FOR(role));
-	else
+	else if (!stray_is_in_password(password))
 		error_advise(
 		    err, "The username %s and the role are correct. Check the password.", name);
 	store_end_read(connection->client->store);
+	stray_advise_login(name, password, err);
 }
 
 void client_advise_refusal(const struct error *refusal, const char *hsm_id, struct error *err)

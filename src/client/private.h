@@ -191,8 +191,8 @@ struct hsm_link *connection_first_link(struct connection *connection);
 /* Adds a hint to a connection error that explains the cause and how to fix it. */
 void connection_advise(struct connection *connection, struct error *err);
 /* Adds a hint to a login error that explains the likely cause and who can fix it. */
-void client_advise_login(
-    struct connection *connection, const char *name, enum user_role role, struct error *err);
+void client_advise_login(struct connection *connection, const char *name, enum user_role role,
+    const struct secret *password, struct error *err);
 /*
  * Adds a hint with the reason why an HSM rejected a request. AWS's message says only that some HSMs
  * failed.

@@ -500,11 +500,6 @@ int application_login(struct connection *connection, const char *pin, struct err
 	char *username = NULL;
 	int rc = user_pin_split(pin, &username, &password, err);
 
-	/*
-	 * If the username is too long, reject it here, so that the HSMs don't count a failed login.
-	 */
-	if (rc == 0 && strlen(username) > USERNAME_MAX + 1)
-		rc = error_raise(err, ERR_CREDENTIALS);
 	if (rc == 0)
 		rc = client_login(connection, username, ROLE_CRYPTO_USER, &password, err);
 	free(username);

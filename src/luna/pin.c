@@ -6,6 +6,7 @@
 
 #include "base/guess.h"
 #include "base/ports.h"
+#include "base/stray.h"
 #include "crypto/crypto.h"
 #include "partition/partition.h"
 
@@ -172,8 +173,10 @@ static int authenticate(struct store *store, const struct account *account,
 		rc = crypto_password_verifier(password, pin->salt, pin->cost, tried.verifier, err);
 	if (rc != 0)
 		return appliance_txn_end(txn, rc, err);
-	if (!secret_bytes_equal(tried.verifier, pin->verifier, sizeof(tried.verifier)))
-		return fail_login(txn, account->role, err);
+	if (!secret_bytes_equal(tried.verifier, pin->verifier, sizeof(tried.verifier))) {
+		rc = fail_login(txn, account->role, err);
+		return rc == ERR_LUNA_PIN && err ? stray_advise_login("", password, err) : rc;
+	}
 	pin->failures = 0;
 	return 0;
 }

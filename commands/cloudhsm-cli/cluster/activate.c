@@ -2,6 +2,7 @@
 #include "commands/cloudhsm-cli/commands.h"
 
 #include "base/secret.h"
+#include "cli/new-password.h"
 #include "cli/reply.h"
 #include "commands/cloudhsm-cli/app.h"
 #include "commands/cloudhsm-cli/options.h"
@@ -34,6 +35,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 	if (rc == 0)
 		rc = client_activate(app->connection, &password, err);
+	new_password_advise(context, NULL, &password);
 	secret_done(&password);
 	if (rc == 0)
 		reply_string(reply, NULL, "Cluster activation successful");

@@ -3,6 +3,7 @@
 
 #include "base/secret.h"
 #include "cli/args.h"
+#include "cli/new-password.h"
 #include "commands/cloudhsm-cli/app.h"
 #include "commands/cloudhsm-cli/options.h"
 #include "commands/cloudhsm-cli/signed-token.h"
@@ -120,6 +121,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	}
 	free(token);
 	free(public_key);
+	new_password_advise(context, NULL, &password);
 	secret_done(&password);
 	quorum_approval_free(approval);
 	if (rc == 0)

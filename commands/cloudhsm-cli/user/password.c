@@ -4,6 +4,7 @@
 #include "base/guess.h"
 #include "base/secret.h"
 #include "cli/args.h"
+#include "cli/new-password.h"
 #include "commands/cloudhsm-cli/app.h"
 #include "commands/cloudhsm-cli/options.h"
 #include "commands/cloudhsm-cli/user/reply.h"
@@ -92,6 +93,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	else if (rc == 0)
 		rc = change(app->connection, args, args_text(args, OPT_USERNAME), role,
 		    &password, approval, err);
+	new_password_advise(context, NULL, &password);
 	secret_done(&password);
 	quorum_approval_free(approval);
 	if (rc == 0)

@@ -4,6 +4,7 @@
  */
 #include "base/guess.h"
 #include "base/secret.h"
+#include "cli/new-password.h"
 #include "commands/sdk3/cloudhsm_mgmt_util/commands.h"
 #include "commands/sdk3/cloudhsm_mgmt_util/dialect.h"
 
@@ -197,8 +198,8 @@ static void announce(const struct cmu_call *call, const char *action)
 }
 
 /* Implements the steps that createUser and changePswd have in common. */
-static int set_password(
-    struct cmu_call call, const char *action, const struct cmu_prompts *prompts, struct error *err)
+static int set_password(struct command_context *context, struct cmu_call call, const char *action,
+    const struct cmu_prompts *prompts, struct error *err)
 {
 	const bool announces_first = cmu_dialect(call.app)->announces_before_2fa;
 	struct credentials credentials = {0};
@@ -215,8 +216,10 @@ static int set_password(
 		rc = read_second_factor(&call, err);
 	if (agreed && rc == 0 && !announces_first)
 		announce(&call, action);
-	if (agreed && rc == 0)
+	if (agreed && rc == 0) {
 		rc = cmu_for_each_server(&call, err);
+		new_password_advise(context, NULL, &credentials.password);
+	}
 	credentials_done(&credentials);
 	return rc;
 }
@@ -251,7 +254,7 @@ static int create(struct cmu_call *call, struct error *err)
 static int run_create(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
 {
-	return set_password((struct cmu_call){context->app, args, reply}, "Creating User",
+	return set_password(context, (struct cmu_call){context->app, args, reply}, "Creating User",
 	    &cmu_dialect(context->app)->create, err);
 }
 
@@ -279,8 +282,8 @@ static int change(struct cmu_call *call, struct error *err)
 static int run_change(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
 {
-	return set_password((struct cmu_call){context->app, args, reply}, "Changing password for",
-	    &cmu_dialect(context->app)->change, err);
+	return set_password(context, (struct cmu_call){context->app, args, reply},
+	    "Changing password for", &cmu_dialect(context->app)->change, err);
 }
 
 const struct command cmu_change_password = {

@@ -1,5 +1,6 @@
 /* This file manages logins, passwords, and public keys for the Client SDK 3 tools. */
 #include "base/files.h"
+#include "base/stray.h"
 #include "base/utf8.h"
 #include "client/private.h"
 #include "client/sdk3/authdata.h"
@@ -15,15 +16,17 @@
  * Chooses the error for a failed login. Unlike cloudhsm-cli, the Client SDK 3 tools report
  * different errors for an unknown user and a wrong password.
  */
-static int refuse_login(
-    struct connection *connection, const char *name, enum user_role role, struct error *err)
+static int refuse_login(struct connection *connection, const char *name, enum user_role role,
+    const struct secret *password, struct error *err)
 {
 	struct error ignored = ERROR_INIT;
 	struct hsm_user user;
 	int rc = hsm_user_by_name(connection, name, &user, &ignored);
 
-	if (rc == ERR_USER_UNKNOWN || (rc == 0 && user.role != role))
-		return error_raise(err, ERR_LOGIN_UNKNOWN);
+	if (rc == ERR_USER_UNKNOWN || (rc == 0 && user.role != role)) {
+		error_raise(err, ERR_LOGIN_UNKNOWN);
+		stray_advise_login(name, password, err);
+	}
 	return (int)err->code;
 }
 
@@ -33,7 +36,7 @@ int hsm_login(struct connection *connection, const char *name, enum user_role ro
 	int rc = connection_login(
 	    connection, name, role, password, authdata ? &authdata->proofs : NULL, err);
 
-	return rc == ERR_CREDENTIALS ? refuse_login(connection, name, role, err) : rc;
+	return rc == ERR_CREDENTIALS ? refuse_login(connection, name, role, password, err) : rc;
 }
 
 struct hsm_account {

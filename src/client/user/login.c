@@ -6,6 +6,7 @@
 
 #include "base/guess.h"
 #include "base/redact.h"
+#include "base/stray.h"
 #include "client/quorum/token-file.h"
 #include "crypto/crypto.h"
 #include "store/rows/estate.h"
@@ -300,8 +301,10 @@ int connection_login(struct connection *connection, const char *username, enum u
 
 	if (connection->role != ROLE_NONE)
 		return error_raise(err, ERR_ALREADY_LOGGED_IN);
-	if (user_name_normalise(username, name, err) != 0)
-		return error_raise(err, ERR_CREDENTIALS);
+	if (user_name_normalise(username, name, err) != 0) {
+		error_raise(err, ERR_CREDENTIALS);
+		return stray_advise_login(username, password, err);
+	}
 	rc = connection_trial_login(connection, name, err);
 	if (rc != 0)
 		return rc;
@@ -312,7 +315,7 @@ int connection_login(struct connection *connection, const char *username, enum u
 	if (rc) {
 		log_refusal(connection->client, name);
 		if (rc == ERR_CREDENTIALS || rc == ERR_USER_LOCKED)
-			client_advise_login(connection, name, role, err);
+			client_advise_login(connection, name, role, password, err);
 		return rc;
 	}
 	memcpy(connection->username, name, sizeof(name));

@@ -6,6 +6,7 @@
 
 #include "base/error.h"
 #include "base/files.h"
+#include "base/stray.h"
 #include "lab/apply/kms.h"
 
 #include <ctype.h>
@@ -155,11 +156,26 @@ static void report_warning(const struct place *place, const char *member, const 
 	warn(context, located.text);
 }
 
+static void check_password(const struct place *place, const char *member,
+    const struct secret *password, lab_warning_fn *warn, void *context)
+{
+	if (stray_is_in_password(password))
+		report_warning(
+		    place, member, stray_advise_new_password(password).text, warn, context);
+}
+
 void lab_plan_warnings(const struct lab_plan *plan, lab_warning_fn *warn, void *context)
 {
 	for (size_t i = 0; i < plan->n_clusters; i++) {
-		for (size_t k = 0; k < plan->clusters[i].n_keys; k++) {
-			const struct declared_key *key = &plan->clusters[i].keys[k];
+		const struct declared_cluster *cluster = &plan->clusters[i];
+
+		check_password(
+		    &cluster->place, "admin-password", &cluster->admin.password, warn, context);
+		for (size_t u = 0; u < cluster->n_users; u++)
+			check_password(&cluster->users[u].place, "password",
+			    &cluster->users[u].password, warn, context);
+		for (size_t k = 0; k < cluster->n_keys; k++) {
+			const struct declared_key *key = &cluster->keys[k];
 
 			report_warning(&key->place, key->material_member, key->material_warning,
 			    warn, context);
