@@ -7,6 +7,7 @@
 #include "commands/cloudhsm-cli/advice/advice.h"
 
 #include "base/bytes.h"
+#include "base/encoding.h"
 #include "base/error.h"
 #include "base/files.h"
 #include "base/quoted.h"
@@ -54,9 +55,14 @@ static struct phrase subject_of(const struct input *input)
 	return subject;
 }
 
+static const char *text_without_bom(const struct bytes *data)
+{
+	return bytes_text(data) + utf8_bom_length(data->data, data->len);
+}
+
 static bool is_text(const struct bytes *data)
 {
-	for (size_t i = 0; i < data->len; i++) {
+	for (size_t i = utf8_bom_length(data->data, data->len); i < data->len; i++) {
 		if (data->data[i] > '~' || (data->data[i] < ' ' && !isspace(data->data[i])))
 			return false;
 	}
@@ -87,6 +93,7 @@ static bool is_base64url(const char *text)
 	return strpbrk(text, "-_") != NULL;
 }
 
+/* The -i option makes base64 ignore carriage returns and a byte order mark. */
 static void advise_base64_file(const struct input *input, struct error *err)
 {
 	struct bytes path = BYTES_INIT;
@@ -94,7 +101,7 @@ static void advise_base64_file(const struct input *input, struct error *err)
 	quoted_append_inner(&path, input->path);
 	error_advise(err,
 	    "The file %s contains base64 text, but --%s-path expects binary data. Decode it in "
-	    "your shell with 'base64 -d %s > decoded.bin', or pass the text with --%s.",
+	    "your shell with 'base64 -di %s > decoded.bin', or pass the text with --%s.",
 	    input->path, input->option, bytes_text(&path), input->option);
 	bytes_done(&path);
 }
@@ -105,8 +112,11 @@ static void advise_base64_file(const struct input *input, struct error *err)
  */
 static bool is_utf16(const struct bytes *data)
 {
-	return data->len >= TEXT_LENGTH_MIN && data->data[0] == 0xff && data->data[1] == 0xfe &&
-	       data->data[3] == 0 && data->data[5] == 0;
+	const unsigned char *at = data->data;
+
+	return data->len >= TEXT_LENGTH_MIN &&
+	       ((at[0] == 0xff && at[1] == 0xfe && at[3] == 0 && at[5] == 0) ||
+		   (at[0] == 0xfe && at[1] == 0xff && at[2] == 0 && at[4] == 0));
 }
 
 /* Returns the length of the data without a final LF or CR LF. */
@@ -128,7 +138,7 @@ static void advise_newline(const struct input *input, struct error *err)
 static bool advise_format(const struct input *input, struct error *err)
 {
 	const struct phrase subject = subject_of(input);
-	const char *text = bytes_text(input->data);
+	const char *text = text_without_bom(input->data);
 
 	if (input->data->len == 0)
 		error_advise(err, "%s is empty. Check the command that produced it.", subject.text);
@@ -139,8 +149,8 @@ static bool advise_format(const struct input *input, struct error *err)
 		    input->option);
 	else if (is_utf16(input->data))
 		error_advise(err,
-		    "%s contains UTF-16 text instead of binary data. If the text is base64, pass "
-		    "it with --%s.",
+		    "%s contains UTF-16 text instead of binary data. If the text is base64, "
+		    "decode it with base64 -di, or pass it with --%s.",
 		    subject.text, input->option);
 	else if (!is_text(input->data))
 		return false;
@@ -320,9 +330,9 @@ static bool convert_der(const struct bytes *der, size_t width, struct bytes *out
 static bool advise_der(const struct input *input, const struct key_view *key, struct error *err)
 {
 	struct bytes decoded = BYTES_INIT, raw = BYTES_INIT, text = BYTES_INIT;
+	const char *encoded = text_without_bom(input->data);
 	const bool is_encoded =
-	    is_text(input->data) &&
-	    bytes_from_base64(&decoded, bytes_text(input->data), input->data->len);
+	    is_text(input->data) && bytes_from_base64(&decoded, encoded, strlen(encoded));
 	const bool is_der = key->type == KEY_EC && convert_der(is_encoded ? &decoded : input->data,
 						       key_curve_rows[key->curve].bytes, &raw);
 

@@ -48,6 +48,15 @@
  */
 #define EXTRACT_EMBEDDED_PEM "grep -o 'LS0tLS1CRUdJTi[[:alnum:]+/=]*' {file} | base64 -d"
 
+/*
+ * This command creates a private copy of a text file, without the byte order mark, the carriage
+ * returns, and the NUL bytes of UTF-16.
+ */
+#define COPY_SUFFIX ".ascii"
+#define CREATE_COPY                                                                                \
+	"install -m 600 {file} {file}" COPY_SUFFIX                                                 \
+	" && LC_ALL=C sed -i 's/[^[:print:][:blank:]]//g' {file}" COPY_SUFFIX " && "
+
 #define CONVERT_SSH "ssh-keygen -e -m PKCS8 -f "
 
 /*
@@ -126,7 +135,7 @@ static const struct {
     [PIECE_ZIP] = {"a ZIP archive", NULL,
 	{"unzip -p {file}", "unzip -p {file}", "unzip -p {file} > {new}"}},
     [PIECE_PEM_BASE64] = {"base64-encoded PEM", NULL,
-	{"base64 -d {file}", "base64 -d {file}", "base64 -d {file} > {new}"}},
+	{"base64 -di {file}", "base64 -di {file}", "base64 -di {file} > {new}"}},
     [PIECE_EMBEDDED_PEM_BASE64] = {"text that contains base64-encoded PEM", NULL,
 	{EXTRACT_EMBEDDED_PEM, EXTRACT_EMBEDDED_PEM, EXTRACT_EMBEDDED_PEM " > {new}"}},
     [PIECE_EMPTY] = {"empty", NULL, {NULL}},
@@ -153,12 +162,13 @@ static void append_name(struct bytes *out, const char *path, const char *end)
 	bytes_done(&name);
 }
 
-static void append_command(
-    struct bytes *out, const char *command, enum wrapping wrapping, const char *path)
+/* The command reads the file whose name is 'path' followed by 'suffix'. */
+static void append_command(struct bytes *out, const char *command, enum wrapping wrapping,
+    const char *path, const char *suffix)
 {
 	if (wrapping == WRAPPING_BASE64) {
-		bytes_append_text(out, "base64 -d ");
-		append_name(out, path, "");
+		bytes_append_text(out, "base64 -di ");
+		append_name(out, path, suffix);
 		bytes_append_text(out, " | ");
 	}
 	while (*command) {
@@ -168,15 +178,15 @@ static void append_command(
 		} else if (strncmp(command, "{in}", 4) == 0) {
 			/*
 			 * Omit OpenSSL's -in option for base64 input, which is piped in from
-			 * 'base64 -d'.
+			 * 'base64 -di'.
 			 */
 			if (wrapping != WRAPPING_BASE64) {
 				bytes_append_text(out, " -in ");
-				append_name(out, path, "");
+				append_name(out, path, suffix);
 			}
 			command += 4;
 		} else if (strncmp(command, "{file}", 6) == 0) {
-			append_name(out, path, "");
+			append_name(out, path, suffix);
 			command += 6;
 		} else if (strncmp(command, "{new}", 5) == 0) {
 			append_name(out, path, ".pem");
@@ -229,8 +239,15 @@ static void append_next_step(struct bytes *out, enum wanted wanted, enum piece p
 		    out, ". Ask the file's provider for %s in PEM", wants[wanted].name);
 }
 
+/* OpenSSL, jq, and 'base64 -di' accept a byte order mark and CR LF, but the SSH tools don't. */
+static bool needs_ascii_copy(enum piece piece, enum text_form form)
+{
+	return form == TEXT_WIDE ||
+	       (form == TEXT_WINDOWS && piece >= PIECE_SSH_PUBLIC && piece <= PIECE_PUTTY);
+}
+
 static void append_advice(struct bytes *out, enum wanted wanted, enum piece piece,
-    enum wrapping wrapping, size_t count, const char *path)
+    enum wrapping wrapping, bool needs_copy, size_t count, const char *path)
 {
 	const char *command = pieces[piece].commands[wanted];
 
@@ -239,6 +256,10 @@ static void append_advice(struct bytes *out, enum wanted wanted, enum piece piec
 		append_next_step(out, wanted, piece);
 		return;
 	}
+	if (needs_copy)
+		bytes_append_text(
+		    out, ". Because of the file's encoding or line endings, the following command "
+			 "first creates an ASCII copy, which you can delete afterward");
 	if (wanted == WANTED_PRIVATE) {
 		bytes_append_format(out, ". To write the %s to ", wants[wanted].noun);
 		append_name(out, path, ".pem");
@@ -247,22 +268,25 @@ static void append_advice(struct bytes *out, enum wanted wanted, enum piece piec
 		    out, ". To print the %s%s", count > 1 ? "first " : "", wants[wanted].noun);
 	}
 	bytes_append_text(out, ", run: ");
-	append_command(out, command, wrapping, path);
+	if (needs_copy)
+		append_command(out, CREATE_COPY, WRAPPING_PEM, path, "");
+	append_command(out, command, wrapping, path, needs_copy ? COPY_SUFFIX : "");
 }
 
-void key_file_advice(enum wanted wanted, enum piece piece, enum wrapping wrapping, size_t count,
-    const char *path, char advice[ADVICE_MAX])
+void key_file_advice(enum wanted wanted, enum piece piece, enum wrapping wrapping,
+    enum text_form form, size_t count, const char *path, char advice[ADVICE_MAX])
 {
+	const bool needs_copy = needs_ascii_copy(piece, form);
 	struct bytes out = BYTES_INIT;
 
-	append_advice(&out, wanted, piece, wrapping, count, path);
+	append_advice(&out, wanted, piece, wrapping, needs_copy, count, path);
 	/*
 	 * If the message is too long, shorten it by replacing the file's path with a placeholder.
 	 * Truncating the message could turn the suggested shell command into a harmful one.
 	 */
 	if (out.len >= ADVICE_MAX || out.len + strlen(path) > MESSAGE_BUDGET) {
 		bytes_clear(&out);
-		append_advice(&out, wanted, piece, wrapping, count, "");
+		append_advice(&out, wanted, piece, wrapping, needs_copy, count, "");
 	}
 	(void)snprintf(advice, ADVICE_MAX, "%s", bytes_text(&out));
 	bytes_done(&out);

@@ -2,6 +2,7 @@
 #include "crypto/keyfile/file.h"
 
 #include "base/array.h"
+#include "base/encoding.h"
 #include "base/leniency.h"
 #include "crypto/keyfile/text.h"
 #include "crypto/private.h"
@@ -131,6 +132,19 @@ static void read_text(struct key_file *file, const void *data, size_t len, struc
 	}
 }
 
+static enum text_form find_text_form(const void *data, size_t len)
+{
+	enum text_form form = TEXT_UNIX;
+	struct decoded text;
+
+	if (decoded_open(&text, data, len) == 0 && text.copy.len > 0)
+		form = TEXT_WIDE;
+	else if (utf8_bom_length(data, len) > 0 || memchr(text.start, '\r', text.len))
+		form = TEXT_WINDOWS;
+	decoded_done(&text);
+	return form;
+}
+
 void key_file_read(struct key_file *file, const char *path, const void *data, size_t len)
 {
 	struct secret text = SECRET_INIT, der = SECRET_INIT;
@@ -154,6 +168,7 @@ void key_file_read(struct key_file *file, const char *path, const void *data, si
 		refuse(file, "there isn't enough memory to read the file");
 	} else {
 		file->is_plain = key_text_is_plain(data, len);
+		file->form = find_text_form(data, len);
 		read_text(file, data, len, &text);
 	}
 	secret_done(&der);
@@ -185,8 +200,8 @@ static void advise(struct key_file *file, enum wanted wanted)
 	}
 	for (size_t i = 0; i < file->count; i++)
 		count += file->pieces[i].piece == file->pieces[0].piece;
-	key_file_advice(
-	    wanted, file->pieces[0].piece, file->wrapping, count, file->path, file->reason);
+	key_file_advice(wanted, file->pieces[0].piece, file->wrapping, file->form, count,
+	    file->path, file->reason);
 }
 
 /*

@@ -26,6 +26,7 @@ struct key_file {
 	} * pieces;
 	size_t count;
 	enum wrapping wrapping;
+	enum text_form form;
 	/*
 	 * 'is_plain' is true if the file is formatted exactly as OpenSSL writes PEM.
 	 * 'has_wrong_label' is true if any PEM label doesn't match its block's content.

@@ -4,6 +4,7 @@
  */
 #include "lab/apply/plan.h"
 
+#include "base/encoding.h"
 #include "base/error.h"
 #include "base/files.h"
 #include "base/stray.h"
@@ -51,23 +52,25 @@ static bool looks_hexadecimal(const char *text)
 /* Returns a warning if a file that is read as raw bytes appears to contain text, or else NULL. */
 static const char *check_file_contents(const struct secret *contents)
 {
-	const char *text = secret_text(contents);
+	const size_t bom_len = utf8_bom_length(contents->data, contents->len);
+	const char *text = secret_text(contents) + bom_len;
+	const size_t len = contents->len - bom_len;
 	struct bytes decoded = BYTES_INIT;
 	bool is_base64;
 
-	if (contents->len < DIGITS_MIN || strlen(text) != contents->len)
+	if (len < DIGITS_MIN || strlen(text) != len)
 		return NULL;
 	if (looks_hexadecimal(text))
 		return "the file appears to contain hexadecimal text, but localhsm uses its raw "
 		       "bytes "
 		       "as the key. If the text encodes the key, convert the file with 'xxd -r -p'";
-	is_base64 = bytes_from_base64(&decoded, text, contents->len);
+	is_base64 = bytes_from_base64(&decoded, text, len);
 	bytes_wipe(&decoded);
 	if (!is_base64)
 		return NULL;
 	return "the file appears to contain base64 text, but localhsm uses its raw bytes as the "
 	       "key. "
-	       "If the text encodes the key, convert the file with 'base64 -d'";
+	       "If the text encodes the key, convert the file with 'base64 -di'";
 }
 
 static int decode(const struct place *place, const char *member, const char *text,

@@ -50,7 +50,7 @@ static const struct {
 	"openssl x509 -inform DER -pubkey -noout -in 'my key.cer'"},
     {IN_BASE64, client_pem, NULL, "it's.txt",
 	"the file is a certificate in plain base64, without PEM's BEGIN and END lines. To print "
-	"the public key, run: base64 -d 'it'\\''s.txt' | openssl x509 -inform DER -pubkey -noout"},
+	"the public key, run: base64 -di 'it'\\''s.txt' | openssl x509 -inform DER -pubkey -noout"},
     {AS_IT_IS, csr_cluster, NULL, "-r.csr",
 	"the file contains a certificate request, not a public key. To print the public key, run: "
 	"openssl req -pubkey -noout -in ./-r.csr"},
@@ -86,7 +86,7 @@ static const struct {
 	"the file is a JSON Web Key" ASK "a public key in PEM"},
     {AS_IT_IS, "<RSAKeyValue>", NULL, "k", "the file is XML" ASK "a public key in PEM"},
     {AS_IT_IS, "LS0tLS1CRUdJTiBQVUJMSUMgS0VZLS0tLS0K\n", NULL, "k",
-	"the file is base64-encoded PEM. To print the public key, run: base64 -d k"},
+	"the file is base64-encoded PEM. To print the public key, run: base64 -di k"},
     {AS_IT_IS, "data:\n  k: LS0tLS1CRUdJTiBQVUJMSUMgS0VZLS0tLS0K\n", NULL, "k",
 	"the file is text that contains base64-encoded PEM. To print the public key, run: "
 	"grep -o 'LS0tLS1CRUdJTi[[:alnum:]+/=]*' k | base64 -d"},
