@@ -4,6 +4,7 @@
 
 #include "base/attributes.h"
 
+#include <stdbool.h>
 #include <stddef.h>
 
 struct bytes;
@@ -27,5 +28,11 @@ MUST_CHECK int pem_read_anchor(
  */
 MUST_CHECK int pem_check_certificate(const char *path, struct error *err);
 MUST_CHECK int pem_check_private_key(const char *path, struct error *err);
+
+/*
+ * If the file is a certificate in DER format, appends a shell command that converts the file to PEM
+ * in place, and returns true. The command keeps the original, with the suffix ".der".
+ */
+bool pem_append_der_conversion(const char *path, struct bytes *command);
 
 #endif

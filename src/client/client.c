@@ -248,13 +248,17 @@ static int verify_certificate(
 	return leniency_blame(LENIENCY_CERTIFICATE_TIME, err);
 }
 
+const char *connection_ca_file(const struct connection *connection)
+{
+	return connection->single.address ? connection->single.ca_file
+					  : config_ca_file(connection->client->config, connection->index);
+}
+
 static int check_certificate(
     struct connection *connection, const char *certificate, struct error *err)
 {
 	const struct client *client = connection->client;
-	const char *path = connection->single.address
-			       ? connection->single.ca_file
-			       : config_ca_file(client->config, connection->index);
+	const char *path = connection_ca_file(connection);
 	struct bytes contents = BYTES_INIT, anchor = BYTES_INIT;
 	struct error reason = ERROR_INIT;
 	int rc;

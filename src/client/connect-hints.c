@@ -12,6 +12,7 @@
 #include "localhsm/api-kms.h"
 #include "localhsm/cluster-name.h"
 #include "localhsm/config-hints.h"
+#include "localhsm/pem.h"
 #include "store/rows/estate.h"
 #include "store/rows/partition.h"
 #include "store/share.h"
@@ -22,6 +23,9 @@
 #define NO_ADDRESS_IN_CODE                                                                         \
 	"No reachable HSM has an address from the application's CloudHsmProviderConfig. "
 #define ITS_CA_FILE "the path of its CA certificate"
+#define CA_IS_DER "The CA certificate is in DER format, but the client needs PEM. "
+/* A longer command might be shortened in a hint or in the summary of 'localhsm run'. */
+#define CONVERSION_MAX 440
 #define MTLS_OPTIONS "--client-cert-hsm-tls-file <CERTIFICATE> --client-key-hsm-tls-file <KEY>"
 /*
  * Part of a printf format for an error hint. The hint tells the user to remove a cluster from the
@@ -419,6 +423,29 @@ static void advise_sdk3(const struct config *config, struct error *err)
 		    config_path(config));
 }
 
+/* If the CA file contains no PEM certificate, says what it contains and how to convert it. */
+static void advise_ca_format(const struct connection *connection, struct error *err)
+{
+	const char *path = connection_ca_file(connection);
+	struct error reason = ERROR_INIT;
+	struct bytes command = BYTES_INIT;
+	const bool is_der = pem_append_der_conversion(path, &command);
+
+	if (is_der && command.len <= CONVERSION_MAX) {
+		error_advise(err, CA_IS_DER "To convert the file, run: %s", bytes_text(&command));
+	} else if (is_der) {
+		error_advise(
+		    err, CA_IS_DER "Convert the file %s with openssl x509 -inform DER.", path);
+	} else if (pem_check_certificate(path, &reason) == ERR_CONFIG_OPTION) {
+		struct error format = ERROR_INIT;
+
+		error_advise(
+		    &format, " The client can't use the current contents of %s", reason.text);
+		error_add_hint_of(err, &format);
+	}
+	bytes_done(&command);
+}
+
 void connection_advise(struct connection *connection, struct error *err)
 {
 	struct store *store = connection->client->store;
@@ -435,6 +462,8 @@ void connection_advise(struct connection *connection, struct error *err)
 		advise_ca(connection, err);
 	else if (err->code == ERR_CONFIG_FILE || err->code == ERR_CONFIG_CERTIFICATE)
 		advise_client_certificate(connection, "", err);
+	if (err->code == ERR_CERTIFICATE && !connection->client->anchor)
+		advise_ca_format(connection, err);
 	store_end_read(store);
 }
 

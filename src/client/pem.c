@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/files.h"
+#include "base/quoted.h"
 #include "base/secret.h"
 #include "crypto/crypto.h"
 #include "localhsm/mtls.h"
@@ -118,6 +119,26 @@ int pem_check_certificate(const char *path, struct error *err)
 	bytes_done(&pem);
 	secret_done(&data);
 	return rc;
+}
+
+bool pem_append_der_conversion(const char *path, struct bytes *command)
+{
+	struct error ignored = ERROR_INIT;
+	struct secret data = SECRET_INIT;
+	struct bytes word = BYTES_INIT;
+	const bool is_der =
+	    read_file(path, &data, &ignored) == 0 && crypto_is_der_certificate(data.data, data.len);
+	const char *name;
+
+	quoted_append_word(&word, path);
+	name = bytes_text(&word);
+	if (is_der)
+		bytes_append_format(command,
+		    "cp -- %s %s.der && openssl x509 -inform DER -in %s.der -out %s", name, name,
+		    name, name);
+	bytes_done(&word);
+	secret_done(&data);
+	return is_der;
 }
 
 int pem_check_private_key(const char *path, struct error *err)

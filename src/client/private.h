@@ -188,6 +188,7 @@ struct hsm_link *connection_first_link(struct connection *connection);
  * outside a transaction.
  */
 
+const char *connection_ca_file(const struct connection *connection);
 /* Adds a hint to a connection error that explains the cause and how to fix it. */
 void connection_advise(struct connection *connection, struct error *err);
 /* Adds a hint to a login error that explains the likely cause and who can fix it. */

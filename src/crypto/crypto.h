@@ -155,6 +155,7 @@ MUST_CHECK int crypto_check_value_public(
  */
 MUST_CHECK int crypto_public_from_pem(
     const char *path, const void *pem, size_t pem_len, struct bytes *spki, struct error *err);
+bool crypto_is_der_certificate(const void *data, size_t len);
 /*
  * Appends the certificates of a file, in its order and without anything else. What other functions
  * take as a certificate is this. ERR_CERTIFICATE_INVALID with a sentence about "it", the file.

@@ -12,7 +12,7 @@ void failure_advise(struct error *err)
 		const struct error original = *err;
 
 		error_set_hint(
-		    err, "The cluster's certificate was not signed by the configured CA. ");
+		    err, "The cluster's certificate can't be verified with the CA file. ");
 		if (original.hint[0] != '\0')
 			error_add_hint_of(err, &original);
 	}

@@ -257,9 +257,9 @@ static void append_advice(struct bytes *out, enum wanted wanted, enum piece piec
 		return;
 	}
 	if (needs_copy)
-		bytes_append_text(
-		    out, ". Because of the file's encoding or line endings, the following command "
-			 "first creates an ASCII copy, which you can delete afterward");
+		bytes_append_text(out,
+		    ". Because of the file's encoding or line endings, the following command "
+		    "first creates an ASCII copy, which you can delete afterward");
 	if (wanted == WANTED_PRIVATE) {
 		bytes_append_format(out, ". To write the %s to ", wants[wanted].noun);
 		append_name(out, path, ".pem");

@@ -103,6 +103,18 @@ int crypto_public_from_pem(
 	return rc;
 }
 
+bool crypto_is_der_certificate(const void *data, size_t len)
+{
+	struct key_file file;
+	bool is_der;
+
+	key_file_read(&file, "", data, len);
+	is_der = file.wrapping == WRAPPING_DER && file.count > 0 && file.pieces[0].piece == PIECE_CERTIFICATE;
+	crypto_clear_errors();
+	key_file_done(&file);
+	return is_der;
+}
+
 int crypto_certificates_from_pem(
     const char *path, const void *data, size_t len, struct bytes *pem, struct error *err)
 {

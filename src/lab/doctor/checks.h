@@ -112,6 +112,8 @@ bool doctor_report_obstacle(struct doctor *doctor, const char *check, enum docto
  * If 'path' is unreadable and the current user can fix that, reports the problem and returns true.
  */
 bool doctor_report_no_access(struct doctor *doctor, const char *check, const char *path);
+/* If the CA file is in DER format, reports that with the conversion command, and returns true. */
+bool doctor_report_der_ca(struct doctor *doctor, const char *check, const char *path);
 
 /* The remaining functions look up clusters, and add repair steps to the most recent finding. */
 

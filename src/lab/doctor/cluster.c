@@ -5,6 +5,7 @@
 #include "localhsm/config-hints.h"
 #include "localhsm/config.h"
 #include "localhsm/fault.h"
+#include "localhsm/pem.h"
 
 #include <string.h>
 
@@ -86,22 +87,38 @@ static void report_absent(struct doctor *doctor, const struct doctor_entry *entr
 	doctor_repair_with_any_cluster(doctor, entry);
 }
 
+bool doctor_report_der_ca(struct doctor *doctor, const char *check, const char *path)
+{
+	struct bytes command = BYTES_INIT;
+	const bool is_der = pem_append_der_conversion(path, &command);
+
+	if (is_der) {
+		doctor_report(doctor, check, DOCTOR_BROKEN,
+		    "The CA certificate in %s is in DER format, but the client needs PEM", path);
+		doctor_append(doctor, bytes_text(&command));
+	}
+	bytes_done(&command);
+	return is_der;
+}
+
 static void report_ca(struct doctor *doctor, const struct doctor_entry *entry,
     const struct doctor_target *target, const struct error *error)
 {
 	const char *check = entry->component->name;
 	const char *path = config_ca_file(entry->config, entry->index);
+	struct error reason = *error;
 
-	if (doctor_report_no_access(doctor, check, path))
+	if (doctor_report_no_access(doctor, check, path) ||
+	    doctor_report_der_ca(doctor, check, path))
 		return;
-	if (error->code == ERR_CERTIFICATE)
+	if (error->code == ERR_CERTIFICATE && pem_check_certificate(path, &reason) == 0)
 		doctor_report(doctor, check, DOCTOR_BROKEN,
 		    "The file %s doesn't contain the correct CA certificate for cluster %s", path,
 		    target->view.cluster_id);
 	else
 		doctor_report(doctor, check, DOCTOR_BROKEN,
 		    "The CA certificate for cluster %s can't be loaded: %s",
-		    target->view.cluster_id, error->text);
+		    target->view.cluster_id, reason.text);
 	doctor_repair_entry(doctor, entry, target, NULL);
 }
 

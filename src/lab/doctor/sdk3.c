@@ -75,6 +75,8 @@ static bool check_server(
 	hsm_disconnect(connection);
 	if (rc == 0 || doctor_report_no_access(doctor, CHECK, ca_file))
 		return rc == 0;
+	if (rc == ERR_CERTIFICATE && doctor_report_der_ca(doctor, CHECK, ca_file))
+		return false;
 	doctor_target_find(doctor, entry, &target);
 	if (rc == ERR_CERTIFICATE)
 		doctor_report(doctor, CHECK, DOCTOR_BROKEN,
