@@ -3,6 +3,7 @@
 
 #include "base/plural.h"
 #include "cli/args.h"
+#include "cli/new-password.h"
 #include "cli/reply.h"
 #include "commands/localhsm/app.h"
 #include "lab/luna.h"
@@ -88,6 +89,8 @@ int up_luna(struct command_context *context, const struct args *args, const stru
 	if (rc == 0)
 		rc = create_appliances(
 		    &((struct app *)context->app)->host, &request, region, reply, err);
+	if (pin)
+		new_password_advise(context, NULL, pin);
 	context_summarize(
 	    context, "Created %zu Luna %s.", COUNTED(request.appliances, "appliance"));
 	context_hint_after(context,

@@ -35,6 +35,7 @@ int lunash_prepare(struct command_context *context, const struct command *comman
 	int rc;
 
 	host_begin_entry(&app->host);
+	app->context = context;
 	app->args = args;
 	app->is_unknown_client = false;
 	rc = command->needs & LUNASH_APPLIANCE ? load_appliance(app, err) : 0;

@@ -33,6 +33,7 @@ struct lunash_app {
 	struct luna_so so;
 
 	/* The remaining fields apply only to the current command. */
+	struct command_context *context;
 	const struct args *args;
 	struct reply *reply;
 	struct luna_appliance appliance;

@@ -1,4 +1,5 @@
 /* Implements lunash's prompts for passwords, cloning domains, and confirmations. */
+#include "cli/new-password.h"
 #include "commands/classic/lunash/app.h"
 
 #include <stdarg.h>
@@ -23,6 +24,8 @@ int lunash_ask_new(struct lunash_app *app, const char *option, const char *what,
 	struct secret again = SECRET_INIT;
 	int rc = lunash_ask(app, option, what, value, err);
 
+	if (strcmp(option, "domain") != 0)
+		new_password_advise(app->context, NULL, value);
 	if (rc != 0 || args_has_by_name(app->args, option))
 		return rc;
 	reply_print(app->reply, "\n  Please re-enter %s to confirm:\n", kind);
