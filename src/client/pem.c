@@ -132,9 +132,11 @@ bool pem_append_der_conversion(const char *path, struct bytes *command)
 
 	quoted_append_word(&word, path);
 	name = bytes_text(&word);
+	/* The output file isn't the last word, because a message can add a period after that word.
+	 */
 	if (is_der)
 		bytes_append_format(command,
-		    "cp -- %s %s.der && openssl x509 -inform DER -in %s.der -out %s", name, name,
+		    "cp -- %s %s.der && openssl x509 -in %s.der -out %s -inform DER", name, name,
 		    name, name);
 	bytes_done(&word);
 	secret_done(&data);
