@@ -52,6 +52,14 @@ with rejected: session.call("C_Encrypt", b"data", 4, ck.buffer(bytes(64)), ctype
             self.estate.run("configure-pkcs11", "--enable-certificate-storage", check=True)
             self.assertEqual("", self.summary(search, prelude=LOAD))
 
+    def test_a_carriage_return_in_the_pin_is_named_without_the_password(self):
+        self.estate.lab_command("set", "journal", "on")
+        said = self.summary(f'session.call("C_Logout")\nwith rejected: session.login({PIN!r} + "\\r")')
+        log = self.estate.shell('cat "$LOCALHSM_CLIENT"/run/*.log*').stdout
+        for text in said, log, self.estate.run("localhsm", "report").stdout:
+            self.assertIn("The password ends with a carriage return", text)
+            self.assertNotIn(PIN.split(":")[1], text)
+
     def test_a_fix_shows_the_name_of_the_cluster(self):
         cluster = self.estate.clusters["source"]
         self.estate.lab_command("cloudhsmv2", "tag-resource", "--resource-id", cluster, "--tag-list",

@@ -218,6 +218,29 @@ class KeyFilesTest(LabTest):
                 self.estate.shell(f"{{ {command}; }} >advised.pem", stdin=PASSPHRASE)
                 self.assert_key(self.import_key("advised.pem"))
 
+    def test_advice_for_files_from_windows(self):
+        names = ("cert.pem", "key of AWS CLI", "rsa.jwk", "id_rsa.pub", "id_rsa", "pem.base64")
+        for name, cause in self.samples({name: KEYS[name] for name in names}):
+            for encoding in "UTF-8", "UTF-16LE":
+                with self.subTest(name, encoding=encoding):
+                    self.estate.shell(rf"sed '1s/^/\xef\xbb\xbf/; s/$/\r/' {quote(name)} | "
+                                      f"iconv -f UTF-8 -t {encoding} >'from windows'")
+                    text = self.import_key("from windows").data
+                    self.assertIn(cause, text)
+                    self.estate.shell(text.split(", run: ")[1] + " >advised.pem")
+                    self.assertEqual(self.estate.read("advised.pem"), self.estate.read("rsa.pub"))
+
+    def test_advice_for_a_ca_certificate_in_der(self):
+        estate = self.lab.estate("hsm2m")
+        estate.shell('cp "$LOCALHSM_CLIENT/etc/customerCA.crt" ca.pem && cp ca.pem "my ca" && '
+                     'configure-cli --hsm-ca-cert "my ca" && openssl x509 -in ca.pem -outform DER -out "my ca"')
+        said = estate.run("cloudhsm-cli", "user", "list", env={"LOCALHSM_ERROR_DETAIL": "1"}).stderr
+        self.assertIn("DER format", said)
+        command = said.split(", run: ")[1].strip()
+        self.assertIn(command, estate.run("localhsm", "doctor").stdout)
+        estate.shell(command)
+        self.assertEqual(estate.read("my ca"), estate.read("ca.pem"))
+
     @unittest.skipUnless(shutil.which("ssh-keygen"), "there is no ssh-keygen")
     def test_advice_for_ed25519(self):
         for name, (script, cause) in ED25519_KEYS.items():

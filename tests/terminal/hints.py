@@ -541,6 +541,9 @@ class ProcedureTest(LabTest):
         self.estate.shell("base64 k.bin >k.b64; basenc --base16 k.bin >k.hex; : >k.empty")
         self.estate.shell(re.search("'(base64 .*?)'", self.hint(unwrap + "k.b64", "k.b64 contains base64"))[1])
         self.session.must(unwrap + "decoded.bin")
+        self.estate.shell(r"sed '1s/^/\xef\xbb\xbf/; s/$/\r/' k.b64 >k.txt")
+        self.estate.shell(re.search("'(base64 .*?)'", self.hint(unwrap + "k.txt", "k.txt contains base64"))[1])
+        self.assertEqual(self.estate.read("decoded.bin"), self.estate.read("k.bin"))
         self.hint(unwrap + "k.hex", "k.hex contains hexadecimal")
         self.estate.shell(r"""{ cat k.bin; printf '\r\n'; } >k.line
                           { printf '\377\376'; iconv -t UTF-16LE k.b64; } >k.utf16""")

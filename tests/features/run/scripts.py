@@ -72,6 +72,50 @@ class ScriptsTest(LabTest):
         self.assertIn("Note about 'key list'", self.fail_on_any(search + session("key lsit")).stderr)
         self.assertEqual(7, self.fail_on_any("cloudhsm-cli key lsit; exit 7").status)
 
+    def test_the_summary_repeats_the_note_about_an_unusual_character(self):
+        said = self.summary("cloudhsm-cli key delete --filter 'attr.label=data\r'\n" +
+                            session("key list \u2013verbose", "key lsit", "key list --filter 'a\r"))
+        self.assertRegex(said, r"Cause: .*matched 0 keys.*word 4 contains U\+000D \(carriage return\)")
+        self.assertRegex(said, r"Cause: .*word 3 contains U\+2013")
+        self.assertEqual(2, said.count("Note:"), said)
+
+    def test_a_script_in_utf16_is_blamed_on_its_encoding(self):
+        said = self.summary(f"for form in UTF-16 UTF-16BE; do printf '%s\\r\\n' '{LOGIN_ALICE}' 'key list' | "
+                            "iconv -t $form | cloudhsm-cli interactive; done", status=0)
+        self.assertRegex(said, r"Error 1 of 1: .*\n  Cause: .*UTF-16")
+        self.assertNotIn(PASSWORD, said)
+
+    def test_only_the_first_byte_order_mark_of_a_script_is_skipped(self):
+        done = self.fail_on_any(session(f"\ufeff{LOGIN_ALICE}\r", f"{GENERATE} a\r", "\ufeffkey list"))
+        self.assertRegex(done.stderr, r"(?s)returned 1 error.*byte order mark")
+
+    def test_stray_characters_are_named_without_revealing_the_password(self):
+        self.estate.lab_command("set", "journal", "on")
+        secret = "Xyzzy-plugh"
+        causes = {f"alice:{secret}\r": "password ends with a carriage return",
+                  f"alice:\ufeff{secret}\n": "password starts with a byte order mark.*ends with a line feed",
+                  f"\ufeffalice:{secret}\r\n": "username starts with a byte order mark.*carriage return and a line",
+                  f"alice\r:{secret}": "username ends with a carriage return",
+                  f"admin:\n{secret}": "password starts with a line feed.*has the role admin"}
+        said = self.summary("".join(f"CLOUDHSM_PIN='{pin}' cloudhsm-cli key list\n" for pin in causes) +
+                            session(LOGIN_ALICE.replace(PASSWORD, f"{secret}\uff21")) +
+                            f"{AS_ADMIN} cloudhsm-cli user create --username carol --role crypto-user "
+                            f"--password '{secret}\r' && CLOUDHSM_PIN='carol:{secret}\r' cloudhsm-cli key list || exit 9")
+        for cause in causes.values():
+            self.assertRegex(said, f"Fix: The {cause}")
+        self.assertIn("Note about 'user create': The password ends with a carriage return", said)
+        self.assertIn("a secret value contains", said)
+        stored = self.estate.shell('localhsm report && cat "$LOCALHSM_CLIENT"/run/*.log*').stdout
+        self.assertIn("Login of alice refused", stored)
+        self.assertIn("user create", stored)
+        self.assertNotRegex(said + stored, "(?i)xyzzy|plugh|U.FF21")
+
+    def test_a_temporary_user_keeps_a_stray_character_and_gets_a_hint(self):
+        done = self.fail_on_any("cloudhsm-cli key list", "--crypto-user", f"alice:{PASSWORD}\r")
+        self.assertEqual(0, done.status)
+        self.assertRegex(done.stderr, "user alice.*ends with a carriage return")
+        self.assertNotIn(PASSWORD, done.stderr)
+
     def test_a_failed_command_is_an_error_with_the_hint_of_a_terminal(self):
         said = self.summary(f"{NEW_KEY} orders\n" + "cloudhsm-cli key delete --filter attr.label=ordrs\n" * 2 +
                             "cloudhsm-cli key list --filter attr.label=Orders")
