@@ -74,11 +74,11 @@ static const struct confusable *find_confusable(const char *character, size_t le
 static void print_note(
     struct shell *shell, const char *location, const char *description, const char *advice)
 {
-	struct error_words *note = &shell->diagnosis.note;
+	struct diagnosis_state *state = &shell->diagnosis;
 
-	(void)snprintf(note->text, sizeof(note->text), "Note: %s contains %s. %s.\n", location,
+	(void)snprintf(state->note, sizeof(state->note), "Note: %s contains %s. %s.\n", location,
 	    description, advice);
-	output_message(note->text, strlen(note->text));
+	output_message(state->note, strlen(state->note));
 }
 
 /* Returns the character that was reported, or NULL. */
@@ -133,9 +133,9 @@ static bool report_value(
 	const char *found = report_first(shell, location, value, false);
 
 	if (found && is_secret && *found != '\r' && !starts_with(found, UTF8_BOM))
-		shell->diagnosis.note = (struct error_words){
+		(void)snprintf(shell->diagnosis.note, sizeof(shell->diagnosis.note),
 		    "Note: a secret value contains an invisible or look-alike character. The "
-		    "command's standard error identifies the character."};
+		    "command's standard error identifies the character.");
 	return found != NULL;
 }
 

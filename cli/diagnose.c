@@ -41,11 +41,10 @@ static void append_sentences(struct bytes *out, const char *text)
 /* Moves the note about an unusual character, if there is one, to the end of an error's cause. */
 static void take_note(struct diagnosis_state *state, struct bytes *cause)
 {
-	if (state->note.text[0] != '\0' && cause->len > 0 &&
-	    !strchr(".?", cause->data[cause->len - 1]))
+	if (state->note[0] != '\0' && cause->len > 0 && !strchr(".?", cause->data[cause->len - 1]))
 		bytes_append_char(cause, '.');
-	append_sentences(cause, state->note.text);
-	state->note.text[0] = '\0';
+	append_sentences(cause, state->note);
+	state->note[0] = '\0';
 }
 
 void diagnose_hint(struct shell *shell, const char *text)
@@ -254,7 +253,7 @@ void diagnose_command(struct shell *shell, const struct words *words, const stru
 		report_error(shell, words, parsed, hides_message, is_login, &diagnostic);
 	else
 		report_success(shell, parsed->path, &diagnostic);
-	state->note.text[0] = '\0';
+	state->note[0] = '\0';
 }
 
 void diagnose_line(struct shell *shell, const char *cause, const char *fix)

@@ -23,7 +23,7 @@ struct diagnosis_state {
 	/* The hint for the current command's error, in a form that can't quote an argument. */
 	struct error_words general_hint;
 	/* The note about an unusual character in the current command or line, or an empty text. */
-	struct error_words note;
+	char note[256];
 	bool is_mistake;     /* Set by context_report_mistake(). */
 	bool is_outside_run; /* Saves the later commands of a session from looking for the file. */
 };
