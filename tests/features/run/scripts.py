@@ -100,7 +100,8 @@ class ScriptsTest(LabTest):
         said = self.summary("".join(f"CLOUDHSM_PIN='{pin}' cloudhsm-cli key list\n" for pin in causes) +
                             session(LOGIN_ALICE.replace(PASSWORD, f"{secret}\uff21")) +
                             f"{AS_ADMIN} cloudhsm-cli user create --username carol --role crypto-user "
-                            f"--password '{secret}\r' && CLOUDHSM_PIN='carol:{secret}\r' cloudhsm-cli key list || exit 9")
+                            f"--password '{secret}\r' && "
+                            f"CLOUDHSM_PIN='carol:{secret}\r' cloudhsm-cli key list || exit 9")
         for cause in causes.values():
             self.assertRegex(said, f"Fix: The {cause}")
         self.assertIn("Note about 'user create': The password ends with a carriage return", said)
