@@ -66,14 +66,23 @@ class KnownFaultsTest(DrillCase):
         self.assertEqual([(step.get("omitted-before", 0), step["command"][-1]) for step in trial["steps"]],
                          [(6, "g"), (0, "h"), (0, "a"), (0, "i"), (0, "j"), (4, "o")])
 
-    def test_trials_with_the_same_cause_are_grouped_into_one_finding(self):
+    def test_trials_are_grouped_by_cause_and_a_script_made_of_the_examples_passes(self):
         findings = self.run_drill("aes new").data["findings"]
         self.assertEqual({finding["cause"]: finding["trials"] for finding in findings}, {
             "doubled": [f"key-generate:1:{fault}" for fault in ("refuses", "lost-answer", "killed")],
             "exit-status": [f"{kind}:1:throttled+CLI_EXIT_STATUS" for kind in ("key-generate", "login")]})
         self.assertEqual([finding["depends-on-guess"] for finding in findings], [False, True])
-        for finding in findings:
-            self.estate.run("sh", "-nc", finding["example"], check=True)
+        create, check = (finding["example"] for finding in findings)
+        self.assertEqual([len(example.splitlines()) for example in (create, check)], [7, 4])
+        self.estate.write("fixed.sh", f"""label=new
+            hsm() {{ {check} }}
+            create_key() {{ hsm key generate-symmetric aes --key-length-bytes 32 --label new; }}
+            {create}""")
+        failed = [name for finding in findings for name in finding["trials"]]
+        data = self.estate.run("localhsm", "drill", "--only", ",".join(failed), "--", "sh", "fixed.sh", env=lab.ALICE,
+                               check=True).data
+        self.assertEqual({trial["trial"]: trial["verdict"] for trial in data["trials"]},
+                         dict.fromkeys(failed, "recovered"))
 
     def test_alternatives_that_aws_documentation_rules_out_are_not_tried(self):
         self.estate.write("import.sh", """set -e

@@ -7,14 +7,15 @@
 
 #include <string.h>
 
+/* The examples keep responses in variables, because the drill treats any file as an output. */
 #define EXIT_ON_ERROR                                                                              \
-	"if [ \"$(jq .error_code response.json)\" != 0 ]; then\n"                                  \
+	"if [ \"$(printf %s \"$response\" | jq .error_code)\" != 0 ]; then\n"                      \
 	"  exit 1\n"                                                                               \
 	"fi\n"
-#define CHECK_RESPONSE "cloudhsm-cli \"$@\" >response.json\n" EXIT_ON_ERROR
+#define CHECK_RESPONSE "response=$(cloudhsm-cli \"$@\")\n" EXIT_ON_ERROR
 #define COUNT_KEYS                                                                                 \
-	"cloudhsm-cli key list --filter \"attr.label=$label\" >keys.json\n"                        \
-	"count=$(jq .data.total_key_count keys.json)\n"
+	"keys=$(cloudhsm-cli key list --filter \"attr.label=$label\")\n"                           \
+	"count=$(printf %s \"$keys\" | jq .data.total_key_count)\n"
 #define REQUIRE_ONE_KEY                                                                            \
 	COUNT_KEYS                                                                                 \
 	"if [ \"$count\" != 1 ]; then\n"                                                           \
@@ -34,9 +35,9 @@
 	"  add_hsm\n"                                                                              \
 	"fi\n"
 #define READ_USER_COVERAGE                                                                         \
-	"cloudhsm-cli user list >response.json\n" EXIT_ON_ERROR                                    \
-	"coverage=$(jq -r --arg name \"$name\" '.data.users[] |\n"                                 \
-	"  select(.username == $name).\"cluster-coverage\"' response.json)\n"
+	"response=$(cloudhsm-cli user list)\n" EXIT_ON_ERROR                                       \
+	"coverage=$(printf %s \"$response\" | jq -r --arg name \"$name\" '.data.users[] |\n"       \
+	"  select(.username == $name).\"cluster-coverage\"')\n"
 #define FIND_USER                                                                                  \
 	READ_USER_COVERAGE                                                                         \
 	"if [ \"$coverage\" != full ]; then\n"                                                     \
@@ -44,13 +45,13 @@
 	"fi\n"
 #define LIST_KMS_KEYS                                                                              \
 	"ids=$(aws kms list-keys --query 'Keys[].KeyId' --output text) || exit 1\n"                \
-	"for id in $ids; do\n"                                                                     \
+	"keys=$(for id in $ids; do\n"                                                              \
 	"  aws kms describe-key --key-id \"$id\" || exit 1\n"                                      \
-	"done >keys.json\n"
+	"done) || exit 1\n"
 #define UNLESS_KEY_IS_EVERYWHERE(action)                                                           \
-	"cloudhsm-cli key list --verbose --filter \"attr.label=$label\" >keys.json\n"              \
-	"coverage=$(jq -r '.data.matched_keys[].\"key-info\".\"cluster-coverage\"' \\\n"           \
-	"  keys.json | sort -u)\n"                                                                 \
+	"keys=$(cloudhsm-cli key list --verbose --filter \"attr.label=$label\")\n"                 \
+	"coverage=$(printf %s \"$keys\" |\n"                                                       \
+	"  jq -r '.data.matched_keys[].\"key-info\".\"cluster-coverage\"' | sort -u)\n"            \
 	"if [ \"$coverage\" != full ]; then\n"                                                     \
 	"  " action "\n"                                                                           \
 	"fi\n"
