@@ -137,6 +137,8 @@ struct drill_run {
 	 * bytes, or 1 MB if the user selected trials with --only.
 	 */
 	const char *output;
+	/* Explains an operation that the drill blocked. If there is none, a worker passes "". */
+	const char *obstacle;
 	/*
 	 * True if the tested command seemed to be waiting for an AWS operation, and localhsm
 	 * therefore moved its simulated clock forward.
@@ -387,13 +389,13 @@ struct drill {
 	bool has_landlock;
 	/*
 	 * The paths in the private directories that the drill couldn't copy. The tested command saw
-	 * a symbolic link, a socket or pipe that doesn't work, or no file at all.
+	 * a read-only original, a symbolic link, a socket or pipe that might not work, or no file.
 	 */
 	struct drill_names uncopied;
 	/*
 	 * The tested command runs in a sandbox that restricts file and network access. This message
-	 * describes an operation that the sandbox blocked during the command's baseline run. It is
-	 * NULL if nothing was blocked.
+	 * describes the first operation that the sandbox blocked, and names the trial. It is NULL
+	 * if no run's output showed such an operation.
 	 */
 	const char *obstacle;
 	bool has_input;   /* True if the tested command read from standard input. */

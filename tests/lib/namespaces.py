@@ -3,7 +3,6 @@
 import os
 import pathlib
 import subprocess
-import tempfile
 
 import sanitizers
 
@@ -26,20 +25,6 @@ if not HAS_NAMESPACES or sanitizers.IS_TSAN:
     MAY_MOUNT = subprocess.run(["unshare", "--mount", "true"], stderr=subprocess.DEVNULL, check=False).returncode == 0
     (WITH_MOUNTS if MAY_MOUNT else WITHOUT_MOUNTS)["this machine"] = ["env"]
 MACHINES = WITH_MOUNTS | WITHOUT_MOUNTS
-
-
-def has_overlays():
-    """Returns true if the drill can mount an overlay whose changes are stored in /tmp. The tests give it no TMPDIR.
-
-    Permission to mount isn't enough. For example, a container's /tmp is usually an overlay itself, and the kernel
-    doesn't accept that as the upper layer of another overlay.
-    """
-    machine = WITH_MOUNTS.get("root") or WITH_MOUNTS.get("this machine")
-    script = ("mkdir lower upper work; mount -t overlay -o userxattr,lowerdir=lower,upperdir=upper,workdir=work "
-              "overlay lower")
-    with tempfile.TemporaryDirectory(dir="/tmp") as directory:
-        return bool(machine) and subprocess.run([*machine, "unshare", "--mount", "sh", "-ec", script], cwd=directory,
-                                                stderr=subprocess.DEVNULL, check=False).returncode == 0
 
 
 def all_of(test, *groups):

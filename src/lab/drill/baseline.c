@@ -127,14 +127,12 @@ static int adapt_isolation(
     struct setup *setup, const struct drill_run *run, bool *has_adapted, struct error *err)
 {
 	const struct obstacles obstacles = obstacles_find(setup, 0);
-	int rc;
+	int rc = 0;
 
 	*has_adapted = false;
 	if (obstacles.crosses_mounts && run->status != 0)
 		return isolation_allow_rename(setup, has_adapted, err);
-	rc = isolation_switch_substitute(setup, run->status != 0,
-	    obstacles.explanation || obstacles.needs_public_directory, has_adapted, err);
-	if (rc == 0 && !*has_adapted && obstacles.needs_public_directory && !obstacles.explanation)
+	if (obstacles.needs_public_directory && !obstacles.explanation)
 		rc = landlock_allow_public(setup, has_adapted, err);
 	if (rc == 0 && !*has_adapted && run->status != 0)
 		rc = isolation_fall_back(setup, has_adapted, err);
@@ -158,6 +156,7 @@ int baseline_run_first(struct setup *setup, struct drill_trial *trial, struct er
 		(void)trial_path(setup, 0, "", path);
 		(void)scratch_remove(&(struct scratch){.path = path});
 		*trial = planned;
+		setup->obstacle = NULL;
 	}
 }
 
@@ -304,10 +303,8 @@ int baseline_run(
 		rc = await_next_second(setup, err);
 	if (rc == 0)
 		rc = run_to_success(setup, &second, explanation, err);
-	if (rc == 0) {
+	if (rc == 0)
 		(void)outputs_drop_unwritten(setup, 1);
-		drill->obstacle = obstacles_find(setup, 1).explanation;
-	}
 	/*
 	 * The default time limit is generous, so that a busy machine doesn't cause false timeouts.
 	 */

@@ -33,12 +33,6 @@ MUST_CHECK int isolation_begin(struct setup *setup, struct error *err);
 MUST_CHECK int isolation_allow_rename(
     const struct setup *setup, bool *has_changed, struct error *err);
 /*
- * If an overlay is missing, switches between Landlock and read-only mounts when the first baseline
- * run suggests that the other protection suits the command better, and then sets '*has_changed'.
- */
-MUST_CHECK int isolation_switch_substitute(const struct setup *setup, bool has_failed,
-    bool is_obstructed, bool *has_changed, struct error *err);
-/*
  * After the first baseline run has failed, tries another treatment of the targets of the user's
  * links. Sets '*has_changed' to false if there is nothing left to try.
  */
@@ -113,6 +107,8 @@ struct obstacles {
 	 * NULL.
 	 */
 	const char *explanation;
+	/* An escaped line of output with an error that the sandbox might have caused, or NULL. */
+	const char *denial;
 	/* True if the command couldn't create a file in a directory such as /tmp. */
 	bool needs_public_directory;
 	/* True if a rename or hard link failed because it crossed a mount point. */
@@ -120,8 +116,9 @@ struct obstacles {
 };
 /* Searches a trial's output for errors that the sandbox caused. */
 struct obstacles obstacles_find(const struct setup *setup, size_t number);
-/* Warns if a rename between the drill's mounts failed in one of the trials. */
-void obstacles_check_trials(const struct setup *setup, const struct drill *drill);
+/* Explains an operation that the sandbox blocked or might have blocked in a run, or returns NULL.
+ */
+const char *obstacles_describe(const struct setup *setup, size_t number);
 /*
  * Returns general troubleshooting advice for a failure that the sandbox might have caused. Use this
  * if no specific error was recognized in the command's output.

@@ -61,6 +61,7 @@ struct setup {
 	struct work_done work[2];      /* The work of the first two baseline runs. */
 	struct drill_names operations; /* The types of cryptographic operation in the baseline. */
 	size_t n_baseline_runs;
+	const char *obstacle; /* See struct drill. */
 	/*
 	 * If true, the command runs with strict mode off, so localhsm accepts some requests that
 	 * AWS rejects. This is used to find out whether strict mode made the command fail.

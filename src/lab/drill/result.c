@@ -86,6 +86,7 @@ static void transfer_result(struct channel *channel, struct drill_trial *trial)
 	for (size_t i = 0; i < trial->n_runs; i++) {
 		TRANSFER(channel, trial->runs[i]);
 		transfer_text(channel, &trial->runs[i].output);
+		transfer_text(channel, &trial->runs[i].obstacle);
 	}
 	TRANSFER_ARRAY(channel, trial->steps, trial->n_steps);
 	for (size_t i = 0; i < trial->n_steps; i++) {

@@ -90,6 +90,25 @@ static void show_progress(
 	ports_progress(request->ports, is_extra ? "Extra trials" : "Trials", n_ended, count);
 }
 
+/* Keeps the first obstacle. Any run counts, because a blocked write can hide a faulty retry. */
+static void note_obstacle(struct setup *setup, const struct drill_trial *trial)
+{
+	for (size_t i = 0; !setup->obstacle && i < trial->n_runs; i++) {
+		const char *obstacle = trial->runs[i].obstacle;
+
+		if (obstacle[0] == '\0')
+			continue;
+		if (trial->name)
+			setup->obstacle = pool_format(setup->pool,
+			    "The trial '%s' might end differently outside the drill. %s",
+			    trial->name, obstacle);
+		else
+			setup->obstacle = pool_format(setup->pool,
+			    "The baseline run might end differently outside the drill. %s",
+			    obstacle);
+	}
+}
+
 int drill_run_workers(struct setup *setup, struct drill_trial *trials, size_t count, size_t first,
     enum drill_verdict stop_on, struct error *err)
 {
@@ -137,6 +156,7 @@ int drill_run_workers(struct setup *setup, struct drill_trial *trials, size_t co
 	for (size_t i = 0; i < started; i++) {
 		while (workers[i] > 0 && waitpid(workers[i], NULL, 0) < 0 && errno == EINTR)
 			continue;
+		note_obstacle(setup, &trials[i]);
 	}
 	free(workers);
 	show_progress(setup->request, trials, count);
@@ -324,7 +344,10 @@ int drill_run(const struct drill_request *request, struct drill *drill, struct b
 	if (file_exists_in(request->workspace, AWS_SUBSTITUTE_MARKER))
 		request->warn(request->warn_context, AWS_SUBSTITUTE_NOTICE);
 	drop_unused_trials(request, drill);
-	obstacles_check_trials(&setup, drill);
+	drill->obstacle = setup.obstacle;
+	/* If the drill failed before any trial, its error message explains the obstacle. */
+	if (drill->obstacle && (rc == 0 || drill->n_trials > 0))
+		request->warn(request->warn_context, drill->obstacle);
 	drill->has_lag = setup.has_lag;
 	drill->untraced_users = setup.passwords.untraced_users;
 	drill->locked_clusters = setup.passwords.locked_clusters;

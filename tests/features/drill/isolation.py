@@ -25,7 +25,7 @@ import serving
 import sharing
 from drill_case import PRELUDE, DrillCase
 from lab import PASSWORD
-from namespaces import AS_ROOT, IS_REAL_ROOT, MACHINES, WITH_MOUNTS, WITHOUT_MOUNTS, all_of, has_overlays, one_of
+from namespaces import AS_ROOT, IS_REAL_ROOT, MACHINES, WITH_MOUNTS, WITHOUT_MOUNTS, all_of, one_of
 
 ONE_TRIAL = ("--fail-on", "never", "--only", "user-create:1:throttled")
 BARE = f"""bare() {{ env -i PATH="$PATH" {shlex.join(sanitizers.assignments(sanitizers.inherited()))} "$@"; }}
@@ -63,9 +63,6 @@ WATCH_ONLY = {f"{name} without Landlock": [*machine, *WITHOUT_LANDLOCK] for name
 ALL_MODES = {name: machine for name, machine in (MACHINES | WATCH_ONLY).items() if name != "container"}
 NO_MOUNTS = WITHOUT_MOUNTS, WATCH_ONLY
 EACH_MODE = WITH_MOUNTS, *NO_MOUNTS
-# With mounts but no overlays, the drill uses Landlock, or makes directories read-only.
-WITH_OVERLAYS = WITH_MOUNTS if has_overlays() else {}
-COPYING_MODES = WITH_OVERLAYS, *NO_MOUNTS
 
 GIT = ["git", "-c", "user.name=Test", "-c", "user.email=test@example.com", "-c", "maintenance.auto=false"]
 
@@ -121,8 +118,7 @@ class EstateTest(IsolationCase):
                     [ "$(keys data)$(keys kek)" = '[][]' ]""")
                 trial, = data["trials"]
                 self.assertEqual((trial["fault-met"], trial["verdict"]), (True, "recovered"))
-                mounting = WITH_OVERLAYS if LANDLOCK_VERSION >= 3 else WITH_MOUNTS
-                self.assertEqual(data["protection"], "mount-namespace" if name in mounting else "redirection")
+                self.assertEqual(data["protection"], "mount-namespace" if name in WITH_MOUNTS else "redirection")
                 self.assertIn("are shared", data["not-protected"])
 
     def test_original_estate_and_client_paths_resolve_to_private_copies(self):
@@ -282,7 +278,7 @@ class DirectoryTest(IsolationCase):
         pathlib.Path(self.estate.dir, "common.sh").write_text("url=https:/")
         os.mkdir(self.estate.path("folder"))
         self.env |= {"URL": "https:/" + self.estate.work, "FILE": "file://" + self.estate.path("new")}
-        for machine in all_of(self, WITH_OVERLAYS, WITHOUT_MOUNTS):
+        for machine in all_of(self, WITH_MOUNTS, WITHOUT_MOUNTS):
             self.passes(machine, f""". ../common.sh; [ "$URL" = "$url{self.estate.work}" ]; touch ../beside
                 rename() {{ {sys.executable} -ISc 'import os, sys; os.rename(*sys.argv[1:])' "$@"; }}
                 rename "$(mktemp)" new; [ "${{FILE#file://}}" -ef new ]; rename folder moved; mv moved folder; carol""")
@@ -301,11 +297,11 @@ class DirectoryTest(IsolationCase):
         script.chmod(0o755)
         self.estate.write("wrapper.sh", 'exec "$@"')
         self.env["PATH"] = f"{script.parent}:{self.estate.environment(lab.ADMIN)['PATH']}"
-        for machine in one_of(self, WITH_OVERLAYS, WITHOUT_MOUNTS):
+        for machine in one_of(self, WITH_MOUNTS, WITHOUT_MOUNTS):
             for command in ("env", "/bin/bash", str(script)), ("env", "job.sh"), ("sh", "wrapper.sh", str(script)):
                 self.drill_elsewhere(machine, *command)
                 self.assertEqual(os.listdir(script.parent), ["job.sh"])
-        for machine in one_of(self, WITH_OVERLAYS):
+        for machine in one_of(self, WITH_MOUNTS):
             self.drill_elsewhere(machine, "sh", "-c", f"true; '{script}'")
             self.assertEqual(os.listdir(script.parent), ["job.sh"])
 
@@ -331,9 +327,8 @@ class DirectoryTest(IsolationCase):
         os.mkdir(volume)
         os.mkdir(mount_point)
         machine = [*WITH_MOUNTS["root"], *with_mount("--bind", volume, mount_point)]
-        result = self.start(machine, f"touch '{mount_point}/new'; carol", "drill", *ONE_TRIAL)
+        self.passes(machine, f"touch '{mount_point}/new'; carol")
         self.assertEqual(os.listdir(volume), [])
-        self.assertIn(f"couldn't write to {mount_point}/new", result.data)
 
     @unittest.skipUnless("root" in WITH_MOUNTS, "it needs mount namespaces")
     def test_a_rename_from_tmpdir_works_in_any_working_directory_and_into_the_home_directory(self):
@@ -380,7 +375,7 @@ class DirectoryTest(IsolationCase):
     def test_hard_link_across_mounts_fails_with_an_explanation(self):
         outside = self.shared_file("renamed")
         for machine in one_of(self, WITH_MOUNTS):
-            result = self.start(machine, f"touch {outside}; ln {outside} linked; carol", "drill")
+            result = self.start([*machine, *WITHOUT_LANDLOCK], f"touch {outside}; ln {outside} linked; carol", "drill")
             self.assertIn("from one mount to another", result.data)
 
     @unittest.skipIf(LANDLOCK_VERSION < 3, "it needs Landlock")
@@ -419,7 +414,7 @@ except OSError:
             for machine in machines:
                 self.assertIn("changed your own estate",
                               self.estate.run(*machine, *WITHOUT_LANDLOCK, *drill, env=self.env).data)
-            if "root" in WITH_OVERLAYS:
+            if "root" in WITH_MOUNTS:
                 with_network = [*AS_ROOT, "sh", "-ec", 'echo 0 >/proc/sys/user/max_net_namespaces; exec "$@"', "sh"]
                 self.assertIn("changed your own estate", self.estate.run(*with_network, *drill, env=self.env).data)
 
@@ -459,7 +454,7 @@ class LinkTest(OutsideCase):
     def test_link_to_a_directory_leads_to_a_copy(self):
         target = os.path.relpath(self.secret.parent, self.estate.work)
         os.symlink(target, self.estate.path("secrets"))
-        result = self.keeps_originals(all_of(self, *COPYING_MODES), f"""[ "$(readlink secrets)" = {target} ]
+        result = self.keeps_originals(all_of(self, *EACH_MODE), f"""[ "$(readlink secrets)" = {target} ]
             grep old secrets/admin; echo new >>secrets/admin; cp secrets/admin secrets/next
             mv secrets/next secrets/admin; grep new secrets/admin""")
         self.assertTrue(result is None or "symbolic link" not in result.stderr, result)
@@ -475,14 +470,14 @@ class LinkTest(OutsideCase):
         os.symlink("loop", self.estate.path("loop"))
         os.symlink(self.outside / "home", self.user + "/.local/data")
         os.symlink(self.outside / "client", self.estate.client + "/etc/certificates")
-        self.keeps_originals(one_of(self, *COPYING_MODES), """grep old file
+        self.keeps_originals(one_of(self, *EACH_MODE), """grep old file
             for path in file dangling indirect/a ~/.local/data/{a,next/a} "$LOCALHSM_CLIENT"/etc/certificates/a; do
                 echo new >>"$path"; grep new "$path"
             done""")
 
     def test_with_mounts_a_link_and_its_target_show_the_same_copy(self):
         os.symlink(self.secret, self.estate.path("file"))
-        self.keeps_originals(all_of(self, WITH_OVERLAYS), f"echo new >file; grep new {self.secret}")
+        self.keeps_originals(all_of(self, WITH_MOUNTS), f"echo new >file; grep new {self.secret}")
 
     @unittest.skipIf(LANDLOCK_VERSION < 3, "it needs Landlock")
     def test_rename_through_a_link_works(self):
@@ -520,17 +515,17 @@ class LinkTest(OutsideCase):
         (self.outside / "tool/bin/job").touch()
         os.symlink(self.secret, self.estate.path("admin"))
         os.symlink(self.outside / "tool/bin/job", self.estate.path("job"))
-        self.keeps_originals(one_of(self, *COPYING_MODES), """file=$(realpath admin)
+        self.keeps_originals(one_of(self, *EACH_MODE), """file=$(realpath admin)
             [ "$(find "${file%/*}" -type f -name '*.bak')" ]
             cp "$file" "$file.bak"; touch "$(dirname "$(realpath job)")/../state" """)
         os.symlink(self.secret.parent, self.estate.path("secrets"))
-        self.keeps_originals(one_of(self, *COPYING_MODES), "echo new >secrets/../audit")
+        self.keeps_originals(one_of(self, *EACH_MODE), "echo new >secrets/../audit")
 
     def test_linked_siblings_share_a_mount_and_are_not_mount_points(self):
         for name in "pending", "retried":
             (self.outside / name).mkdir()
             os.symlink(self.outside / name, self.estate.path(name))
-        result = self.keeps_originals(one_of(self, WITH_OVERLAYS), """touch pending/a; ln pending/a retried/$$
+        result = self.keeps_originals(one_of(self, WITH_MOUNTS), """touch pending/a; ln pending/a retried/$$
             old=$(realpath pending); cp -a "$old" "$old.new"; rm -r "$old"; mv "$old.new" "$old" """)
         self.assertTrue(result is None or result.data["protection"] == "mount-namespace")
 
@@ -539,12 +534,12 @@ class LinkTest(OutsideCase):
         job.mkdir(parents=True)
         (job / "job.sh").write_text(PRELUDE + 'set -e; [ ! -L ../../secrets ]; echo new >../../.git/HEAD; carol')
         (self.outside / ".git").mkdir()
-        for machine in one_of(self, *COPYING_MODES):
+        for machine in one_of(self, *EACH_MODE):
             self.estate.run(*machine, "localhsm", "drill", *ONE_TRIAL, "--", "bash", "job.sh", cwd=job, env=self.env,
                             check=True)
             self.assertEqual(os.listdir(self.outside / ".git"), [])
         os.symlink(job, self.estate.path("config"))
-        self.keeps_originals(one_of(self, *COPYING_MODES),
+        self.keeps_originals(one_of(self, *EACH_MODE),
                              "touch config/../../.git/HEAD; ln config/../../.git/HEAD config/$$")
 
     def drill_release(self, machine, script):
@@ -556,7 +551,7 @@ class LinkTest(OutsideCase):
                                check=True)
 
     def test_relative_path_in_the_script_leads_to_a_copy(self):
-        for machine in one_of(self, *COPYING_MODES):
+        for machine in one_of(self, *EACH_MODE):
             result = self.drill_release(machine, '[ "$(find ../../secrets -type f)" ]; echo new >../../secrets/admin')
             self.assertEqual((self.secret.read_text(), result.data["uncopied-paths"]), ("old\n", []))
 
@@ -588,15 +583,15 @@ class LinkTest(OutsideCase):
     @unittest.skipIf(LANDLOCK_VERSION < 3, "it needs Landlock")
     def test_error_says_why_the_drill_gave_up_mounts(self):
         os.symlink(self.secret.parent, self.estate.path("secrets"))
-        for machine in one_of(self, WITH_OVERLAYS):
+        for machine in one_of(self, WITH_MOUNTS):
             result = self.start(machine, f"touch {self.user}/log new; ln new secrets/new; carol", "drill")
             self.assertIn("because the command needs a rename or hard link", result.data)
 
     def test_rename_that_fails_only_in_a_trial_causes_a_warning(self):
         os.symlink(self.secret.parent, self.estate.path("secrets"))
-        for machine in one_of(self, WITH_OVERLAYS):
+        for machine in one_of(self, WITH_MOUNTS):
             result = self.start(machine, "carol || ln script.sh secrets/retry", "drill", *ONE_TRIAL)
-            self.assertIn("user-create:1:throttled might have failed only because of the drill", result.stderr)
+            self.assertRegex(result.stderr, "trial 'user-create:1:throttled' .* rename or hard link failed")
 
     def test_rewritten_link_is_named(self):
         link = self.estate.path("secrets")
@@ -631,41 +626,90 @@ class MissingOverlayTest(OutsideCase):
         (job / "job.sh").write_text(PRELUDE + f"set -e; {script}; carol")
         before = files_of(self.outside)
         result = self.estate.run(*AS_ROOT, *with_mount("-t", "tmpfs", "none", str(volume)), *prefix, "localhsm",
-                                 "drill", *ONE_TRIAL, "--", "bash", "job.sh", cwd=job, env=self.env)
+                                 "drill", *ONE_TRIAL, "--max-copy", "1", "--", "bash", "job.sh", cwd=job, env=self.env)
         self.assertEqual(files_of(self.outside), before)
         return result
 
-    def assertCopiedOrReadOnly(self, directory, script):
-        self.assertIn(f"couldn't write to {self.secret}", self.drill_in(directory, script, *WITHOUT_LANDLOCK).data)
-        if LANDLOCK_VERSION < 3:
-            self.skipTest("it needs Landlock")
-        self.assertEqual(self.drill_in(directory, script).data["protection"], "redirection")
+    def assertCopied(self, directory, script, *prefix):
+        result = self.drill_in(directory, script, *prefix)
+        self.assertEqual(result.status, 0, result)
+        self.assertEqual((result.data["protection"], result.data["trials"][0]["verdict"]),
+                         ("mount-namespace", "recovered"))
+        return result.data
 
     def test_parent_is_protected(self):
-        self.assertCopiedOrReadOnly("job", "echo new >../secrets/admin")
+        self.assertCopied("job", "echo new >../secrets/admin", *WITHOUT_LANDLOCK)
 
     def test_checkout_is_protected(self):
         (self.outside / ".git").mkdir()
-        self.assertCopiedOrReadOnly("deploy/job", "up=..; echo new >$up/$up/secrets/admin")
+        self.assertCopied("deploy/job", "up=..; echo new >$up/$up/secrets/admin")
 
     def test_relative_path_in_the_script_is_protected(self):
         os.mkfifo(self.secret.with_name("pipe"))
-        self.assertCopiedOrReadOnly("deploy/job", "echo new >../../secrets/admin")
+        data = self.assertCopied("deploy/job", "echo new >../../secrets/admin; [ -p ../../secrets/pipe ]")
+        self.assertEqual(data["uncopied-paths"], [str(self.secret.with_name("pipe"))])
 
     def test_surroundings_of_a_target_are_protected(self):
         (self.outside / "config").mkdir()
         os.symlink(self.outside / "config", self.estate.path("config"))
-        self.assertCopiedOrReadOnly(self.estate.work, "echo new >config/../secrets/admin")
+        self.assertCopied(self.estate.work, "echo new >config/../secrets/admin")
 
     def test_hard_coded_path_to_the_working_directory_still_works(self):
-        for script in f"touch {self.outside}/job/new", f"touch new; [ -e {self.outside}/job/new ]":
-            result = self.drill_in("job", script)
-            self.assertEqual(result.data["protection"], "mount-namespace")
-            self.assertIn(f"read-only for the command: {self.outside}", result.stderr)
+        job = self.outside / "job"
+        data = self.assertCopied("job", f"touch {job}/new; rm new; chmod 700 {job}/job.sh")
+        self.assertEqual((data["limits"], os.access(job / "job.sh", os.X_OK)), ([], False))
+
+    def test_bind_mounted_directory_is_protected(self):
+        keys = self.outside / "releases/job/keys"
+        keys.mkdir(parents=True)
+        self.assertCopied("releases/job", f"echo new >{keys}/next; rm -f {keys}/admin",
+                          *with_mount("--bind", str(self.secret.parent), str(keys)))
+
+    def test_entries_that_do_not_fit_are_read_only_even_in_a_nested_mirror(self):
+        self.env["HOME"] = str(self.secret.parent)
+        archive, log = self.secret.with_name("archive"), self.secret.with_name("log")
+        fill(archive, 120)
+        (archive / "my disk").mkdir()
+        log.write_bytes(bytes(1 << 20))
+        data = self.assertCopied("job", """[ -s ~/log ]; [ -d ~/archive/'my disk'/.local ]
+            carol && exit; rm -rf ~/log ~/archive/{0.wrapped,'my disk'} || echo new >~/log""",
+                                 *with_mount("--bind", self.user, str(archive / "my disk")))
+        self.assertEqual((data["uncopied-paths"], os.listdir(self.user)), ([str(archive), str(log)], [".local"]))
+        self.assertIn(f"couldn't write to {log}.", data["limits"][0]["reason"])
 
     @unittest.skipIf(LANDLOCK_VERSION < 3, "it needs Landlock")
-    def test_read_only_mount_does_not_hide_the_commands_own_failure(self):
-        self.assertIn("exit status 3", self.drill_in("job", "touch ../new; exit 3").data)
+    def test_checkout_stays_guarded_if_a_hard_link_needs_redirection(self):
+        (self.outside / ".git").mkdir()
+        result = self.drill_in("deploy/job", f"ln job.sh ~/linked; echo new >{self.secret}")
+        self.assertIn(f"blocked a write to your original file {self.secret}.", result.data)
+
+
+@unittest.skipUnless(LANDLOCK_VERSION >= 3 and "refused user" in WITHOUT_MOUNTS, "it needs Landlock and namespaces")
+class BlockedWriteTest(OutsideCase):
+    def test_second_name_does_not_open_a_guarded_file(self):
+        keys, alias = pathlib.Path(self.user, "keys"), pathlib.Path(tempfile.mkdtemp(dir=self.lab.dir))
+        keys.mkdir()
+        for source, mount_point in (alias, keys), (keys, alias), (self.estate.dir, alias):
+            machine = [*AS_ROOT, *with_mount("--bind", str(source), str(mount_point)), *WITHOUT_MOUNTS["refused user"]]
+            result = self.start(machine, f"touch {keys}/new || touch {alias}/new; carol", "drill", *ONE_TRIAL)
+            self.assertEqual((os.listdir(keys), os.listdir(alias)), ([], []))
+            self.assertIn(f"blocked a write to your original file {keys}/new.", result.data)
+
+    def test_write_that_is_blocked_only_in_a_trial_is_reported(self):
+        self.addCleanup(os.chmod, self.lab.dir, os.stat(self.lab.dir).st_mode)
+        os.chmod(self.lab.dir, 0o1777)
+        for write in (f"seq 400000; echo >>{self.user}/errors.log", f"cd {self.user}; echo >>errors.log",
+                      f"echo >>{self.lab.dir}/errors.log"):
+            result = self.start(WITHOUT_MOUNTS["refused user"], f"carol || {{ {write}; }}", "drill", *ONE_TRIAL,
+                                check=True)
+            limit, = result.data["limits"]
+            self.assertRegex(limit["reason"], "trial 'user-create:1:throttled' .*errors.log")
+            self.assertIn(f"Warning: {limit['reason']}\n", result.stderr)
+            self.assertIn("with a warning", result.data["summary"])
+
+    def test_denial_that_is_unrelated_to_the_drill_is_not_reported(self):
+        data = self.passes(WITHOUT_MOUNTS["refused user"], "touch own; chmod 0 own; cat own || carol")
+        self.assertEqual(data["limits"], [])
 
 
 class CorrectScriptTest(OutsideCase):
@@ -699,6 +743,8 @@ class CorrectScriptTest(OutsideCase):
     def test_target_that_cannot_have_an_overlay_is_mounted_read_only_for_the_retry(self):
         self.link(self.secret.parent)
         os.mkfifo(self.secret.with_name("pipe"))
+        # The drill doesn't copy world-writable surroundings, so only the link leads to the target.
+        self.outside.chmod(0o1777)
         for machine in one_of(self, WITH_MOUNTS):
             data = self.passes(machine, f"""[ $(dirname "$(readlink secrets)") = {self.outside} ]
                 touch secrets/next && exit 1; carol""")
@@ -717,13 +763,17 @@ class CorrectScriptTest(OutsideCase):
                 self.assertEqual(os.listdir(self.outside), ["secrets"])
             os.chmod(self.lab.dir, 0o1777)
 
-    def test_script_that_also_uses_a_hard_coded_path_needs_the_option(self):
+    def test_script_that_also_uses_a_hard_coded_path_needs_mounts_or_the_option(self):
         self.link(self.secret.parent)
         # The pipe prevents an overlay. The script fails with a copy before it overwrites anything.
         os.mkfifo(self.secret.with_name("pipe"))
         script = f"echo new >secrets/next; grep new {self.secret.parent}/next; mv secrets/next secrets/admin; carol"
         for machine in one_of(self, *EACH_MODE):
-            self.assertOffersOriginal(self.start(machine, script, "drill", *ONE_TRIAL))
+            if machine in WITH_MOUNTS.values():
+                self.passes(machine, script)
+                self.assertEqual(self.secret.read_text(), "old\n")
+            else:
+                self.assertOffersOriginal(self.start(machine, script, "drill", *ONE_TRIAL))
             data = self.passes(machine, script, *ONE_TRIAL, "--use-original", "secrets")
             self.assertIn(" --use-original secrets ", data["trials"][0]["repeat"])
             self.assertEqual(self.secret.read_text(), "new\n")

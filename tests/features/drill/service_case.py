@@ -34,6 +34,8 @@ def attempt(step):
         return True
     except Exception as error:
         print(error, flush=True)
+        if "links-after-error" in bugs:
+            os.system("ln service.py outside/linked")
         return False
 
 def encrypt():

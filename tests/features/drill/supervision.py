@@ -36,6 +36,15 @@ class SupervisionTest(ServiceCase):
         self.assertEqual(["stuck", "same"], [trial["verdict"] for trial in trials.values()])
         self.assertRegex(self.report["summary"], f"^Drill passed with a warning.*{LOGIN_GUESS}")
 
+    def test_operation_that_the_drill_blocks_in_a_later_scenario_is_a_warning(self):
+        os.makedirs(self.shared_file("service/state"))
+        os.symlink(self.shared_file("service/state"), self.estate.path("outside"))
+        for machine in one_of(self, WITH_MOUNTS):
+            result = self.run_service("links-after-error", "--only", "load,throttle", prefix=machine)
+            self.assertRegex(result.data["summary"], "^Drill passed with a warning")
+            for text in result.stderr, result.data["limits"][0]["reason"]:
+                self.assertRegex(text, "trial 'throttle' .* hard link failed")
+
     def test_fail_fast_still_tries_both_login_behaviors(self):
         trials = self.scenarios("logs-in-once", "--only", "idle-outage", "--fail-on", "stuck", "--fail-fast", *SOON,
                                 status=1)

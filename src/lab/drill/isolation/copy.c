@@ -5,6 +5,7 @@
 #include "base/ports.h"
 #include "base/sandbox.h"
 #include "base/scratch.h"
+#include "base/text.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -158,6 +159,7 @@ static bool is_left_out(const struct copy *copy, const char *path)
 			return true;
 	}
 	return strcmp(path, copy->setup->request->workspace) == 0 ||
+	       text_is_among(path, copy->finished.items, copy->finished.count) ||
 	       (copy->kind == COPY_MIRROR && strcmp(path, isolation->directory) == 0);
 }
 
@@ -226,7 +228,18 @@ int copy_pending(struct copy *copy, struct error *err)
 	return rc == 0 ? pool_check(copy->pool, err) : rc;
 }
 
-int copy_as_links(struct copy *copy, struct error *err)
+static bool create_placeholder(const struct copy *copy, const char *from, const char *to)
+{
+	struct stat status;
+
+	if (!copy->is_mounted)
+		return symlink(from, to) == 0;
+	if (lstat(from, &status) == 0 && !S_ISDIR(status.st_mode))
+		return mknod(to, S_IFREG | 0600, 0) == 0;
+	return mkdir(to, 0700) == 0;
+}
+
+int copy_placeholders(struct copy *copy, struct error *err)
 {
 	const struct drill_names paths = copy->pending;
 
@@ -237,7 +250,7 @@ int copy_as_links(struct copy *copy, struct error *err)
 
 		if (is_left_out(copy, path) || (links_read(path, text) && copy_entry(copy, path)))
 			continue;
-		if (symlink(path, destination(copy, path, to)) == 0)
+		if (create_placeholder(copy, path, destination(copy, path, to)))
 			copy->pending.items[copy->pending.count++] = path;
 		else if (errno != EEXIST)
 			return raise_copy_error(path, err);

@@ -230,9 +230,17 @@ bool trees_contain(const struct drill_names *trees, const char *path)
 	return false;
 }
 
+bool path_is_mounted(const struct isolation *isolation, const char *path)
+{
+	const struct private_directory *outer = directories_containing(&isolation->others, path);
+
+	return outer ? outer->is_mounted
+		     : isolation->has_mounts && path_within(isolation->directory, path);
+}
+
 bool directory_is_guarded(const struct private_directory *directory)
 {
-	return directory->has_overlay || !directory->is_target;
+	return directory->is_mounted || !directory->is_target;
 }
 
 bool directory_is_unused(const struct setup *setup, const struct private_directory *directory)

@@ -1,6 +1,6 @@
 /*
- * The mirror of a link's target has a different path from the original. That breaks a correct
- * command that also uses a hard-coded path to the target, or that checks the link's text, as
+ * A mirror that isn't mounted has a different path from the original. That breaks a correct command
+ * that also uses a hard-coded path to a link's target, or that checks the link's text, as
  * 'git diff' does. The only remedy is to let the link lead to the original.
  *
  * A failed run doesn't show what the command's later steps would do to the target. The drill
@@ -68,7 +68,7 @@ bool fallback_has_mirror(const struct setup *setup, const struct user_link *link
 	    directories_containing(&isolation->others, link->target);
 
 	return link->leads_out && !find_protected(isolation, link->target) &&
-	       !trees_contain(&isolation->shared, link->target) && outer && !outer->has_overlay &&
+	       !trees_contain(&isolation->shared, link->target) && outer && !outer->is_mounted &&
 	       links_lead_to_copy(setup, link->target);
 }
 
@@ -103,21 +103,16 @@ static bool share_rewritten(const struct setup *setup)
 	return isolation->shared.count > isolation->n_named;
 }
 
-void fallback_reset(struct isolation *isolation)
-{
-	isolation->shared.count = isolation->n_named;
-	isolation->read_only.count = 0;
-	isolation->has_tried_originals = false;
-}
-
 bool fallback_advance(const struct setup *setup)
 {
 	struct isolation *isolation = setup->isolation;
 	const bool was_sharing = isolation->shared.count > isolation->n_named;
 	const bool is_sharing = !isolation->has_tried_originals && share_rewritten(setup);
 
-	if (!is_sharing)
-		fallback_reset(isolation);
+	if (!is_sharing) {
+		isolation->shared.count = isolation->n_named;
+		isolation->read_only.count = 0;
+	}
 	isolation->has_tried_originals = true;
 	return is_sharing || was_sharing;
 }

@@ -70,15 +70,6 @@ static bool redirect_all(const struct setup *setup, size_t number, const char **
 	return true;
 }
 
-static bool has_mirror(const struct isolation *isolation)
-{
-	for (size_t i = 0; i < isolation->others.count; i++) {
-		if (!isolation->others.items[i].has_overlay)
-			return true;
-	}
-	return !isolation->has_mounts;
-}
-
 /*
  * Sets TMPDIR for a trial. If the temporary directory is inside one of the user's directories, its
  * path could contain spaces, which would break scripts that don't quote the output of mktemp. In
@@ -99,7 +90,7 @@ bool isolation_enter(const struct setup *setup, size_t number, const char **argv
 	const struct isolation *isolation = setup->isolation;
 	char path[PATH_MAX];
 
-	if (has_mirror(isolation) && !redirect_all(setup, number, argv))
+	if (isolation->needs_redirection && !redirect_all(setup, number, argv))
 		return false;
 	if (!set_temporary(setup, number))
 		return false;
@@ -144,53 +135,23 @@ static bool can_mount(const struct setup *setup)
 	return status == 0;
 }
 
-/* Returns true if the directory contains the working directory or another private directory. */
-static bool has_private_below(
-    const struct isolation *isolation, const struct private_directory *directory)
-{
-	for (size_t i = 0; i < isolation->wanted.count; i++) {
-		const char *rest = path_within(directory->path, isolation->wanted.items[i].path);
-
-		if (rest && rest[0] != '\0')
-			return true;
-	}
-	return path_within(directory->path, isolation->directory) != NULL;
-}
-
-/* Returns true if the command can reach the directory by a relative path, without any link. */
-static bool has_relative_path(const struct isolation *isolation, const char *directory)
-{
-	for (size_t i = 0; i < isolation->n_links; i++) {
-		if (!isolation->links[i].path && path_within(directory, isolation->links[i].target))
-			return true;
-	}
-	return false;
-}
-
 /*
- * Protects the directory that was added last, which can't have an overlay. With mounts, a mirror
- * isn't enough, because a relative path from the working directory still leads to the original.
+ * A target needs no mount if only links lead to it, because the trials rewrite those links. It
+ * needs one if the command can reach it by a relative path, as from a private directory inside it.
  */
-static void do_without_overlay(
-    const struct setup *setup, const struct private_directory *directory, bool is_nested)
+static bool needs_mount(const struct isolation *isolation, const char *target)
 {
-	struct isolation *isolation = setup->isolation;
-	const char *path = directory->path;
-	/* A mirror around other directories would prevent their overlays. */
-	const bool lacks_mirror =
-	    directory->is_optional ||
-	    (directory->is_target && !is_nested && has_private_below(isolation, directory));
-	const bool is_reachable = lacks_mirror || has_relative_path(isolation, path);
+	bool is_reachable = path_within(target, isolation->directory) != NULL;
 
-	if (lacks_mirror)
-		isolation->others.count--;
-	if (is_reachable && file_exists(path) && !directory_is_public(path))
-		drill_names_add(setup->pool, &isolation->without_overlay, path);
-	/* Only a mount can exempt a path of --use-original from a guarded directory. */
-	if ((is_reachable || !directory->is_target) && isolation->substitute == SUBSTITUTE_NONE)
-		isolation->substitute = landlock_is_complete() && isolation->n_named == 0
-					    ? SUBSTITUTE_TRY_LANDLOCK
-					    : SUBSTITUTE_READ_ONLY;
+	for (size_t i = 0; i < isolation->wanted.count; i++) {
+		const char *rest = path_within(target, isolation->wanted.items[i].path);
+
+		is_reachable |= rest && rest[0] != '\0';
+	}
+	for (size_t i = 0; i < isolation->n_links; i++)
+		is_reachable |=
+		    !isolation->links[i].path && path_within(target, isolation->links[i].target);
+	return path_is_mounted(isolation, target) || (is_reachable && file_exists(target));
 }
 
 /* Adds a directory to the arrangement with an overlay or a mirror, unless it needs neither. */
@@ -200,27 +161,25 @@ static int add_directory(
 	struct isolation *isolation = setup->isolation;
 	struct private_directories *others = &isolation->others;
 	const struct private_directory *outer = directories_containing(others, directory->path);
-	const bool is_nested = outer != NULL;
+	const bool may_overlay = isolation->has_mounts && !outer;
 	struct private_directory *added;
 	int rc;
 
 	if ((outer && outer->has_overlay) || trees_contain(&isolation->shared, directory->path))
 		return 0;
-	/* Too many programs would break if a shared directory such as /tmp were write-protected. */
-	if (!isolation->has_mounts && directory->is_optional &&
-	    directory_is_public(directory->path))
-		return 0;
 	added = POOL_ADD(setup->pool, others->items, others->count);
 	*added = *directory;
 	rc = copy_ancestors(setup, pool_format(setup->pool, "%s/", added->path), err);
-	if (rc != 0 || !isolation->has_mounts)
+	if (rc != 0)
 		return rc;
 	/* Inside a mirror, the copied files would end up in the overlay's upper layer. */
-	added->has_overlay = !is_nested && mounts_allow_overlay(setup, added);
+	added->is_mounted = added->has_overlay = may_overlay && mounts_allow_overlay(setup, added);
 	if (added->has_overlay && can_mount(setup))
 		return 0;
-	added->has_overlay = false;
-	do_without_overlay(setup, directory, is_nested);
+	added->is_mounted = added->has_overlay = false;
+	/* Too many programs would break if a shared directory such as /tmp were write-protected. */
+	if (directory->is_optional && directory_is_public(directory->path))
+		others->count--;
 	return 0;
 }
 
@@ -229,44 +188,24 @@ static int add_directories(const struct setup *setup, struct error *err)
 	struct isolation *isolation = setup->isolation;
 	int rc = 0;
 
-	isolation->others.count = 0;
-	if (isolation->has_mounts)
-		isolation->without_overlay.count = 0;
+	isolation->others.count = isolation->mount_points.count = 0;
+	isolation->has_mounted_mirror = false;
+	isolation->outer_mount = NULL;
 	isolation->has_mounts = isolation->has_mounts && can_mount(setup);
+	isolation->needs_redirection = !isolation->has_mounts;
 	for (size_t i = 0; rc == 0 && i < isolation->wanted.count; i++)
 		rc = add_directory(setup, &isolation->wanted.items[i], err);
-	return rc;
-}
+	/* The mirrors are still empty, so they had to stay out of the tests of the overlays. */
+	for (size_t i = 0; isolation->has_mounts && i < isolation->others.count; i++) {
+		struct private_directory *other = &isolation->others.items[i];
 
-/* Replaces the mounts with Landlock, if they fail or if Landlock substitutes for an overlay. */
-static int choose_protection(const struct setup *setup, struct error *err)
-{
-	struct isolation *isolation = setup->isolation;
-
-	/* add_directories() has tested only the overlays, and not every read-only mount. */
-	if (!can_mount(setup))
-		isolation->substitute = SUBSTITUTE_LANDLOCK;
-	else if (isolation->substitute != SUBSTITUTE_TRY_LANDLOCK &&
-		 isolation->substitute != SUBSTITUTE_LANDLOCK)
-		return 0;
-	/* The directories that lose their overlays must stay guarded. */
-	for (size_t i = 0; i < isolation->others.count; i++) {
-		if (isolation->others.items[i].has_overlay)
-			drill_names_add(setup->pool, &isolation->without_overlay,
-			    isolation->others.items[i].path);
+		other->is_mounted |= !other->is_target || needs_mount(isolation, other->path);
+		isolation->has_mounted_mirror |= other->is_mounted && !other->has_overlay;
+		isolation->needs_redirection |= !other->is_mounted;
+		if (!isolation->outer_mount && path_within(other->path, isolation->directory))
+			isolation->outer_mount = other->path;
 	}
-	isolation->has_mounts = false;
-	isolation->why_no_mounts = "one of the directories can't have an overlay mount";
-	return add_directories(setup, err);
-}
-
-/* Returns the path of the overlay mount that contains the working directory, or NULL. */
-static const char *find_outer_overlay(const struct isolation *isolation)
-{
-	const struct private_directory *outer =
-	    directories_containing(&isolation->others, isolation->directory);
-
-	return outer && outer->has_overlay ? outer->path : NULL;
+	return rc;
 }
 
 static int place_temporary(const struct setup *setup, const char *parent, struct error *err)
@@ -284,35 +223,26 @@ static int place_temporary(const struct setup *setup, const char *parent, struct
 }
 
 /*
- * Places TMPDIR in the same overlay mount as the working directory, if there is one. Scripts often
- * rename a temporary file into the working directory, and rename(2) fails across mounts.
- */
-static int choose_temporary(const struct setup *setup, struct error *err)
-{
-	const char *overlay = find_outer_overlay(setup->isolation);
-
-	return overlay ? place_temporary(setup, overlay, err) : 0;
-}
-
-/*
- * Moves the tested command's TMPDIR to the next location that hasn't been tried. The directories
- * with overlay mounts are tried first. The working directory is the last resort, because the
+ * Moves the tested command's TMPDIR to the next location that hasn't been tried. The mounted
+ * directories are tried first. The working directory is the last resort, because the
  * command would see the temporary directory among its own files.
  */
 static int move_temporary(const struct setup *setup, bool *has_moved, struct error *err)
 {
 	struct isolation *isolation = setup->isolation;
-	const char *first_choice = find_outer_overlay(isolation), *parent = NULL;
+	const char *parent = NULL;
 
 	while (!parent && isolation->next_temporary < isolation->others.count) {
 		const struct private_directory *other =
 		    &isolation->others.items[isolation->next_temporary++];
 
-		if (other->has_overlay && other->path != first_choice)
+		if (other->is_mounted && other->path != isolation->outer_mount &&
+		    directories_containing(&isolation->others, other->path) == other &&
+		    file_exists_in(other->path, "."))
 			parent = other->path;
 	}
 	if (!parent && isolation->next_temporary++ == isolation->others.count &&
-	    isolation->has_mounts && !first_choice)
+	    isolation->has_mounts && !isolation->outer_mount)
 		parent = isolation->directory;
 	*has_moved = parent != NULL;
 	return parent ? place_temporary(setup, parent, err) : 0;
@@ -321,8 +251,8 @@ static int move_temporary(const struct setup *setup, bool *has_moved, struct err
 static void list_guarded(struct pool *pool, struct isolation *isolation)
 {
 	isolation->guarded.count = 0;
-	for (size_t i = 0; i < isolation->without_overlay.count; i++)
-		drill_names_add(pool, &isolation->guarded, isolation->without_overlay.items[i]);
+	for (size_t i = 0; i < isolation->still_guarded.count; i++)
+		drill_names_add(pool, &isolation->guarded, isolation->still_guarded.items[i]);
 	for (size_t i = 0; i < isolation->read_only.count; i++)
 		drill_names_add(pool, &isolation->guarded, isolation->read_only.items[i]);
 	for (size_t i = 0; i < isolation->covers.count; i++)
@@ -351,7 +281,7 @@ static void list_disconnected(struct pool *pool, struct isolation *isolation)
  * Creates the template of the user's files, chooses an overlay or a mirror for each private
  * directory, and prepares the write protection. This replaces the results of any earlier call.
  */
-static int arrange(const struct setup *setup, struct error *err)
+static int build_arrangement(const struct setup *setup, struct error *err)
 {
 	struct isolation *isolation = setup->isolation;
 	int rc;
@@ -363,24 +293,50 @@ static int arrange(const struct setup *setup, struct error *err)
 	rc = copy_working_directory(setup, err);
 	if (rc == 0)
 		rc = add_directories(setup, err);
-	if (rc == 0 && isolation->has_mounts)
-		rc = choose_protection(setup, err);
 	if (rc != 0)
 		return rc;
-	if (isolation->has_mounts)
-		isolation_warn_about(setup,
-		    "The drill can't mount an overlay on these paths, so they are read-only for "
-		    "the command: ",
-		    &isolation->without_overlay, "");
 	list_guarded(setup->pool, isolation);
 	list_disconnected(setup->pool, isolation);
-	rc = isolation->has_mounts ? choose_temporary(setup, err) : landlock_prepare(setup, err);
+	/* A rename from TMPDIR to the working directory works only if they share a mount. */
+	if (isolation->outer_mount)
+		rc = place_temporary(setup, isolation->outer_mount, err);
+	else if (!isolation->has_mounts)
+		rc = landlock_prepare(setup, err);
 	if (rc == 0)
 		rc = mirror_build(setup, err);
 	if (rc == 0)
 		rc = links_finish(setup, err);
 	watch_begin_neighbors(setup);
 	return rc == 0 ? pool_check(setup->pool, err) : rc;
+}
+
+/*
+ * Switches to redirection. A missing overlay must not expose the targets, so they stay guarded,
+ * except with --use-original: only a mount can exempt a path from a guarded directory.
+ */
+static int give_up_mounts(const struct setup *setup, const char *why, struct error *err)
+{
+	struct isolation *isolation = setup->isolation;
+	const bool keeps_guards = isolation->has_mounted_mirror && isolation->n_named == 0;
+
+	for (size_t i = 0; keeps_guards && i < isolation->others.count; i++) {
+		const struct private_directory *other = &isolation->others.items[i];
+
+		if (other->is_target && other->is_mounted)
+			drill_names_add(setup->pool, &isolation->still_guarded, other->path);
+	}
+	isolation->has_mounts = false;
+	isolation->why_no_mounts = why;
+	return build_arrangement(setup, err);
+}
+
+static int arrange(const struct setup *setup, struct error *err)
+{
+	const int rc = build_arrangement(setup, err);
+
+	if (rc != 0 || !setup->isolation->has_mounts || can_mount(setup))
+		return rc;
+	return give_up_mounts(setup, "one of the drill's mounts failed", err);
 }
 
 int isolation_begin(struct setup *setup, struct error *err)
@@ -413,50 +369,23 @@ int isolation_begin(struct setup *setup, struct error *err)
 }
 
 /*
- * A rename through a link works outside the drill, but fails if the link's target has an overlay.
- * Mirrors are all on one mount, so we use them instead, provided that Landlock can guard the
- * originals.
+ * If moving TMPDIR doesn't help, the rename is probably between two private directories. With
+ * redirection, all copies are on one mount, so we use it if Landlock can guard the originals.
  */
-static int give_up_mounts(const struct setup *setup, bool *has_changed, struct error *err)
-{
-	struct isolation *isolation = setup->isolation;
-
-	for (size_t i = 0; i < isolation->others.count; i++)
-		*has_changed |= isolation->others.items[i].is_target;
-	*has_changed = *has_changed && isolation->has_mounts && landlock_is_complete();
-	if (!*has_changed)
-		return 0;
-	isolation->has_mounts = false;
-	isolation->substitute = SUBSTITUTE_LANDLOCK;
-	isolation->why_no_mounts =
-	    "the command needs a rename or hard link that fails in a mount namespace";
-	return arrange(setup, err);
-}
-
 int isolation_allow_rename(const struct setup *setup, bool *has_changed, struct error *err)
 {
+	const struct isolation *isolation = setup->isolation;
 	const int rc = move_temporary(setup, has_changed, err);
 
-	return rc != 0 || *has_changed ? rc : give_up_mounts(setup, has_changed, err);
-}
-
-int isolation_switch_substitute(const struct setup *setup, bool has_failed, bool is_obstructed,
-    bool *has_changed, struct error *err)
-{
-	struct isolation *isolation = setup->isolation;
-
-	/* Landlock must stay if it keeps the command from reaching the user's own server. */
-	if (isolation->substitute == SUBSTITUTE_TRY_LANDLOCK && (has_failed || is_obstructed) &&
-	    !isolation->landlock.protects_ports)
-		isolation->substitute =
-		    is_obstructed ? SUBSTITUTE_READ_ONLY : SUBSTITUTE_TRY_READ_ONLY;
-	else if (isolation->substitute == SUBSTITUTE_TRY_READ_ONLY && has_failed && is_obstructed)
-		isolation->substitute = SUBSTITUTE_LANDLOCK;
-	else
+	if (rc != 0 || *has_changed || !isolation->has_mounts || !landlock_is_complete())
+		return rc;
+	*has_changed = isolation->has_mounted_mirror;
+	for (size_t i = 0; i < isolation->others.count; i++)
+		*has_changed |= isolation->others.items[i].is_target;
+	if (!*has_changed)
 		return 0;
-	*has_changed = isolation->has_mounts = true;
-	fallback_reset(isolation);
-	return arrange(setup, err);
+	return give_up_mounts(
+	    setup, "the command needs a rename or hard link that fails in a mount namespace", err);
 }
 
 int isolation_fall_back(const struct setup *setup, bool *has_changed, struct error *err)

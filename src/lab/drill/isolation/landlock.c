@@ -5,9 +5,13 @@
  * Landlock rules can only allow access. To protect a directory, we walk down to it from the root,
  * and allow every sibling along the way. As a side effect, the command can't create files directly
  * in the directory's ancestors.
+ *
+ * A rule applies to an inode, and therefore to every name that a bind mount or a hard link gives
+ * it. A sibling gets no rule if it is such an alias of a guarded file or of one of its ancestors.
  */
 #include "lab/drill/isolation/private.h"
 
+#include "base/array.h"
 #include "base/files.h"
 
 #include <errno.h>
@@ -74,10 +78,32 @@ static bool allow_path(int ruleset, uint64_t rights, const char *path)
 	return failure == 0 || failure == EBADFD;
 }
 
-/* NOLINTNEXTLINE(misc-no-recursion): the depth of the guarded paths limits the recursion */
-static bool allow_unguarded(const struct setup *setup, uint64_t rights, const char *path)
+static int by_inode(const void *left, const void *right)
 {
-	const struct landlock *landlock = &setup->isolation->landlock;
+	const struct statx *a = &((const struct listed_file *)left)->status;
+	const struct statx *b = &((const struct listed_file *)right)->status;
+	const uint64_t one[] = {a->stx_ino, a->stx_dev_major, a->stx_dev_minor};
+	const uint64_t other[] = {b->stx_ino, b->stx_dev_major, b->stx_dev_minor};
+
+	return memcmp(one, other, sizeof(one));
+}
+
+/* Programs need directories such as /dev and /tmp, even if a guarded chroot has mounted them. */
+static bool is_alias(const struct listing *files, const char *path)
+{
+	struct listed_file file = {.path = path};
+
+	return statx(AT_FDCWD, path, AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT, STATX_INO,
+		   &file.status) == 0 &&
+	       array_find(&file, files->items, files->count, sizeof(file), by_inode) &&
+	       !directory_is_system(path) && !directory_is_public(path);
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): the depth of the guarded paths limits the recursion */
+static bool allow_unguarded(
+    const struct setup *setup, const struct listing *files, const char *path)
+{
+	struct landlock *landlock = &setup->isolation->landlock;
 	const struct drill_names *guarded = &setup->isolation->guarded;
 	struct drill_names entries = {.count = 0};
 	bool is_ancestor = false, is_done = true;
@@ -86,11 +112,35 @@ static bool allow_unguarded(const struct setup *setup, uint64_t rights, const ch
 		return true;
 	for (size_t i = 0; i < guarded->count; i++)
 		is_ancestor = is_ancestor || path_within(path, guarded->items[i]);
-	if (!is_ancestor)
-		return allow_path(landlock->ruleset, rights, path);
-	(void)listing_read_directory(setup->pool, path, &entries);
+	if (is_ancestor)
+		(void)listing_read_directory(setup->pool, path, &entries);
+	else if (is_alias(files, path))
+		drill_names_add(setup->pool, &landlock->aliases, path);
+	else
+		return allow_path(landlock->ruleset, landlock->rights, path);
 	for (size_t i = 0; is_done && i < entries.count; i++)
-		is_done = allow_unguarded(setup, rights, entries.items[i]);
+		is_done = allow_unguarded(setup, files, entries.items[i]);
+	return is_done;
+}
+
+static bool allow_other_files(const struct setup *setup)
+{
+	const struct drill_names *guarded = &setup->isolation->guarded;
+	struct listing files = {.setup = setup};
+	bool is_done;
+
+	for (size_t i = 0; i < guarded->count; i++) {
+		const char *path = guarded->items[i];
+
+		(void)listing_add(&files, &path, 1);
+		for (const char *slash = path; slash; slash = strchr(slash + 1, '/'))
+			listing_add_file(
+			    &files, pool_copy(&files.pool, path, (size_t)(slash - path) + 1), true);
+	}
+	array_sort(files.items, files.count, sizeof(*files.items), by_inode);
+	is_done = allow_unguarded(setup, &files, "/");
+	setup->pool->failed |= files.pool.failed;
+	pool_done(&files.pool);
 	return is_done;
 }
 
@@ -137,7 +187,7 @@ int landlock_prepare(const struct setup *setup, struct error *err)
 	landlock->rights = handled.files;
 	handled.network = landlock->protects_ports ? RIGHT_CONNECT_TCP : 0;
 	landlock->ruleset = (int)syscall(SYS_landlock_create_ruleset, &handled, sizeof(handled), 0);
-	if (landlock->ruleset >= 0 && allow_unguarded(setup, handled.files, "/") &&
+	if (landlock->ruleset >= 0 && allow_other_files(setup) &&
 	    allow_path(landlock->ruleset, handled.files, setup->request->workspace) &&
 	    (!landlock->protects_ports ||
 		allow_other_ports(landlock->ruleset, &isolation->endpoints)))

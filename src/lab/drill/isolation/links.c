@@ -251,7 +251,7 @@ const char *links_retarget(
 		return text;
 	if (has_copy && redirect_path(setup, number, real, &redirected))
 		return pool_take(setup->pool, &redirected);
-	if (!is_relative || (isolation->has_mounts && path_within(isolation->directory, original)))
+	if (!is_relative || path_is_mounted(isolation, original))
 		return text;
 	return pool_text(setup->pool, real);
 }
@@ -280,7 +280,7 @@ static int copy_if_overlaid(const struct setup *setup, const char *path, struct 
 		return 0;
 	drill_names_add(setup->pool, &copy.pending, path);
 	rc = copy_ancestors(setup, path, err);
-	return rc == 0 ? copy_as_links(&copy, err) : rc;
+	return rc == 0 ? copy_placeholders(&copy, err) : rc;
 }
 
 int links_finish(const struct setup *setup, struct error *err)
@@ -292,10 +292,10 @@ int links_finish(const struct setup *setup, struct error *err)
 		const struct user_link *link = &isolation->links[i];
 		const struct private_directory *outer =
 		    directories_containing(&isolation->others, link->target);
-		/* With mounts, only a rewritten link leads to a mirror. */
+		/* With mounts, only a rewritten link leads to a mirror that isn't mounted. */
 		const bool is_private = outer && (link->path || !isolation->has_mounts);
 
-		if (link->path && outer && !outer->has_overlay)
+		if (link->path && outer && !outer->is_mounted)
 			rc = copy_if_overlaid(setup, link->path, err);
 		if (links_is_rewritten(setup, link))
 			drill_names_add(setup->pool, &isolation->uncopied, link->path);

@@ -27,7 +27,7 @@ bool listing_read_directory(struct pool *pool, const char *path, struct drill_na
 	return true;
 }
 
-static void add_file(struct listing *listing, const char *path, bool is_root)
+void listing_add_file(struct listing *listing, const char *path, bool is_root)
 {
 	struct listed_file file = {.path = path, .is_root = is_root};
 
@@ -45,7 +45,7 @@ bool listing_add(struct listing *listing, const char *const *roots, size_t n_roo
 	const size_t first = listing->count;
 
 	for (size_t i = 0; i < n_roots; i++)
-		add_file(listing, roots[i], true);
+		listing_add_file(listing, roots[i], true);
 	for (size_t i = first; i < listing->count; i++) {
 		struct drill_names entries = {.count = 0};
 
@@ -56,7 +56,7 @@ bool listing_add(struct listing *listing, const char *const *roots, size_t n_roo
 		listing->items[i].has_listed_entries =
 		    listing_read_directory(&listing->pool, listing->items[i].path, &entries);
 		for (size_t j = 0; j < entries.count; j++)
-			add_file(listing, entries.items[j], false);
+			listing_add_file(listing, entries.items[j], false);
 	}
 	return true;
 }

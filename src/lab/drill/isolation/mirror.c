@@ -2,10 +2,10 @@
  * Builds a mirror, which is a copy of a directory that is limited in size. Mirrors isolate the
  * user's directories when an overlay mount isn't possible.
  *
- * A mirror has the same entries as the original directory. An entry that doesn't fit within the
- * limits is a symbolic link to the original, and the drill reports its path. The mirror's parent
- * directories are filled with links too, so that paths that contain ".." lead to the same shared
- * files as they do in a mount namespace.
+ * A mirror has the same entries as the original directory, and the drill reports those that don't
+ * fit within the limits. In a mounted mirror, such an entry is a mount point for the read-only
+ * original. In any other mirror, it is a symbolic link to the original, and the parent directories
+ * are filled with links too, so that ".." leads to the same files as in a mount namespace.
  */
 #include "lab/drill/isolation/private.h"
 
@@ -20,15 +20,15 @@
 /* The remaining files get this allowance for each megabyte of --max-copy. */
 #define BYTES_PER_MEGABYTE 100000
 
-/* Records the paths that became links, and warns if the command can change their originals. */
-static void report_links(const struct setup *setup, const struct private_directory *directory,
-    const struct drill_names *linked)
+/* Records the paths that weren't copied, and warns if the command can change the originals. */
+static void report_uncopied(const struct setup *setup, const struct private_directory *directory,
+    const struct drill_names *paths)
 {
 	struct isolation *isolation = setup->isolation;
 	struct drill_names reachable = {.count = 0};
 
-	for (size_t i = 0; i < linked->count; i++) {
-		const char *path = linked->items[i];
+	for (size_t i = 0; i < paths->count; i++) {
+		const char *path = paths->items[i];
 		struct stat status;
 
 		*POOL_ADD(setup->pool, isolation->uncopied.items, isolation->uncopied.count) = path;
@@ -57,21 +57,27 @@ static int copy_within_limits(struct copy *copy, const char *path, struct error 
 	return rc == 0 ? copy_pending(copy, err) : rc;
 }
 
-static int fill_mirror(
-    const struct setup *setup, const struct private_directory *directory, struct error *err)
+static int fill_mirror(const struct setup *setup, const struct private_directory *directory,
+    struct drill_names *finished, struct error *err)
 {
 	struct copy copy = copy_to_template(setup, COPY_MIRROR);
+	struct drill_names *points = &setup->isolation->mount_points;
 	int rc = 0;
 
-	if (directory->only_links)
+	copy.finished = *finished;
+	copy.is_mounted = directory->is_mounted;
+	if (directory->only_links && !directory->is_mounted)
 		(void)listing_read_directory(setup->pool, directory->path, &copy.pending);
 	else
 		rc = copy_within_limits(&copy, directory->path, err);
 	if (rc == 0)
-		rc = copy_as_links(&copy, err);
+		rc = copy_placeholders(&copy, err);
 	copy_finish(&copy);
+	drill_names_add(setup->pool, finished, directory->path);
+	for (size_t i = 0; directory->is_mounted && i < copy.pending.count; i++)
+		*POOL_ADD(setup->pool, points->items, points->count) = copy.pending.items[i];
 	if (rc == 0 && !directory_is_unused(setup, directory))
-		report_links(setup, directory, &copy.pending);
+		report_uncopied(setup, directory, &copy.pending);
 	return rc;
 }
 
@@ -88,7 +94,7 @@ static int fill_ancestors(const struct setup *setup, const char *path, struct er
 
 		copy.pending.count = 0;
 		(void)listing_read_directory(setup->pool, ancestor, &copy.pending);
-		rc = copy_as_links(&copy, err);
+		rc = copy_placeholders(&copy, err);
 		for (size_t i = 0; i < copy.pending.count && !directory_is_common(ancestor); i++)
 			*POOL_ADD(setup->pool, neighbors->items, neighbors->count) =
 			    copy.pending.items[i];
@@ -100,6 +106,7 @@ int mirror_build(const struct setup *setup, struct error *err)
 {
 	const struct isolation *isolation = setup->isolation;
 	const struct private_directories *others = &isolation->others;
+	struct drill_names finished = {.count = 0};
 	int rc = 0;
 
 	/*
@@ -107,11 +114,13 @@ int mirror_build(const struct setup *setup, struct error *err)
 	 * the directories that contain them.
 	 */
 	for (size_t i = others->count; rc == 0 && i-- > 0;)
-		rc = others->items[i].has_overlay ? 0 : fill_mirror(setup, &others->items[i], err);
+		rc = others->items[i].has_overlay
+			 ? 0
+			 : fill_mirror(setup, &others->items[i], &finished, err);
 	if (rc == 0 && !isolation->has_mounts)
 		rc = fill_ancestors(setup, isolation->directory, err);
 	for (size_t i = 0; rc == 0 && i < others->count; i++) {
-		if (!others->items[i].has_overlay)
+		if (!others->items[i].is_mounted)
 			rc = fill_ancestors(setup, others->items[i].path, err);
 	}
 	return rc;

@@ -27,18 +27,6 @@ static const char *next_below(FILE *table, const char *directory)
 	return NULL;
 }
 
-static bool has_mounts_below(const char *directory)
-{
-	FILE *table = setmntent(MOUNT_TABLE, "re");
-	bool exists;
-
-	if (!table)
-		return true;
-	exists = next_below(table, directory) != NULL;
-	(void)endmntent(table);
-	return exists;
-}
-
 /*
  * An overlay disconnects sockets and named pipes, and lets only root change files that belong to
  * another user or group. A link's target gets a mirror instead if it has such files.
@@ -46,8 +34,11 @@ static bool has_mounts_below(const char *directory)
 bool mounts_allow_overlay(const struct setup *setup, const struct private_directory *directory)
 {
 	struct listing tree = {.setup = setup};
-	bool is_allowed = !has_mounts_below(directory->path);
+	FILE *table = setmntent(MOUNT_TABLE, "re");
+	bool is_allowed = table && !next_below(table, directory->path);
 
+	if (table)
+		(void)endmntent(table);
 	if (!is_allowed || !directory->is_target)
 		return is_allowed;
 	(void)listing_add(&tree, &directory->path, 1);
@@ -134,10 +125,24 @@ static bool is_unreachable(int error)
 }
 
 /*
- * Makes a directory tree read-only. Remounting isn't recursive, so each file system below the
- * directory is remounted separately.
+ * If the mount at 'mounted' hides our own temporary directory (the workspace), makes that directory
+ * visible again with a bind mount. The workspace must be the current directory.
  */
-static bool mount_read_only(const char *directory)
+static bool restore_workspace(const struct setup *setup, const char *mounted)
+{
+	const char *workspace = setup->request->workspace;
+	struct error ignored = ERROR_INIT;
+
+	return !path_within(mounted, workspace) ||
+	       (directory_make(workspace, NULL, &ignored) == 0 &&
+		   mount(".", workspace, "", MS_BIND, NULL) == 0);
+}
+
+/*
+ * Makes a directory tree read-only, except for the workspace. Remounting isn't recursive, so each
+ * file system below the directory is remounted separately.
+ */
+static bool mount_read_only(const struct setup *setup, const char *directory)
 {
 	FILE *table;
 	int failure = 0;
@@ -154,43 +159,41 @@ static bool mount_read_only(const char *directory)
 	}
 	(void)endmntent(table);
 	errno = failure;
-	return failure == 0;
+	return failure == 0 && restore_workspace(setup, directory);
+}
+
+/* Mounts the copy of 'path' over the original. */
+static bool mount_copy(const struct setup *setup, const char *sandbox, const char *path)
+{
+	const char *copy = pool_format(setup->pool, "%s/" TRIAL_FILES "%s", sandbox, path);
+
+	return mount(copy, path, "", MS_BIND, NULL) == 0;
 }
 
 /*
- * If the mount at 'mounted' hides our own temporary directory (the workspace), makes that directory
- * visible again with a bind mount. The workspace must be the current directory.
+ * Mounts a mirror, and then the originals of the entries that it lacks. The whole original becomes
+ * read-only first, so that those mounts inherit the flag.
  */
-static bool restore_workspace(const struct setup *setup, const char *mounted)
+static bool mount_mirror(const struct setup *setup, const char *sandbox, const char *path)
 {
-	const char *workspace = setup->request->workspace;
-	struct error ignored = ERROR_INIT;
+	const struct drill_names *points = &setup->isolation->mount_points;
+	const int original = mount_read_only(setup, path) ? open(path, O_PATH | O_CLOEXEC) : -1;
 
-	return !path_within(mounted, workspace) ||
-	       (directory_make(workspace, NULL, &ignored) == 0 &&
-		   mount(".", workspace, "", MS_BIND, NULL) == 0);
-}
+	if (original < 0)
+		return false;
+	/* If 'path' is a single file that didn't fit, there is no copy to mount. */
+	if (!trees_contain(points, path) && !mount_copy(setup, sandbox, path))
+		return false;
+	for (size_t i = 0; i < points->count; i++) {
+		const char *rest = path_within(path, points->items[i]);
 
-static bool mount_all_read_only(const struct setup *setup, const struct drill_names *paths)
-{
-	for (size_t i = 0; i < paths->count; i++) {
-		if (!mount_read_only(paths->items[i]) || !restore_workspace(setup, paths->items[i]))
+		if (rest &&
+		    mount(pool_format(setup->pool, "/proc/self/fd/%d%s", original, rest),
+			points->items[i], "", MS_BIND | MS_REC, NULL) != 0 &&
+		    !is_unreachable(errno))
 			return false;
 	}
-	return true;
-}
-
-static bool mount_working_directory(const struct setup *setup, const char *sandbox)
-{
-	const char *directory = setup->isolation->directory;
-	const struct private_directory *outer =
-	    directories_containing(&setup->isolation->others, directory);
-	const char *copy = pool_format(setup->pool, "%s/" TRIAL_FILES "%s", sandbox, directory);
-
-	if (outer && outer->has_overlay)
-		return true;
-	return mount(copy, directory, "", MS_BIND, NULL) == 0 &&
-	       restore_workspace(setup, directory);
+	return close(original) == 0;
 }
 
 bool mounts_enter(const struct setup *setup, const char *sandbox)
@@ -200,19 +203,17 @@ bool mounts_enter(const struct setup *setup, const char *sandbox)
 
 	if (!originals || !covers_unshare() || chdir(setup->request->workspace) != 0)
 		return false;
-	/* An overlay around a path of --use-original would hide the original, so open it first. */
+	/* A mount around a path of --use-original would hide the original, so open it first. */
 	for (size_t i = 0; i < isolation->n_named; i++)
 		originals[i] = open(isolation->shared.items[i], O_PATH | O_CLOEXEC);
-	/* These mounts come first, so that the overlays inside them stay writable. */
-	if (!mount_all_read_only(setup, &isolation->without_overlay))
-		return false;
 	for (size_t i = 0; i < isolation->others.count; i++) {
 		const struct private_directory *other = &isolation->others.items[i];
 
-		if (!directory_is_guarded(other))
+		if (!other->is_mounted ||
+		    directories_containing(&isolation->others, other->path) != other)
 			continue;
 		if (!(other->has_overlay ? mount_overlay(setup, sandbox, i)
-					 : mount_read_only(other->path)) ||
+					 : mount_mirror(setup, sandbox, other->path)) ||
 		    !restore_workspace(setup, other->path))
 			return false;
 	}
@@ -224,7 +225,12 @@ bool mounts_enter(const struct setup *setup, const char *sandbox)
 			MS_BIND | MS_REC, NULL) != 0)
 			return false;
 	}
-	return mount_all_read_only(setup, &isolation->read_only) &&
-	       mount_working_directory(setup, sandbox) &&
-	       covers_mount(&isolation->covers, sandbox) && chdir(isolation->directory) == 0;
+	for (size_t i = 0; i < isolation->read_only.count; i++) {
+		if (!mount_read_only(setup, isolation->read_only.items[i]))
+			return false;
+	}
+	if (!isolation->outer_mount && !(mount_copy(setup, sandbox, isolation->directory) &&
+					   restore_workspace(setup, isolation->directory)))
+		return false;
+	return covers_mount(&isolation->covers, sandbox) && chdir(isolation->directory) == 0;
 }

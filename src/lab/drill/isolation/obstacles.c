@@ -1,7 +1,6 @@
 /*
- * Searches the output of the tested command's baseline run for errors that our sandbox caused. The
- * kernel doesn't notify us of denied operations, so the command's error messages are the only
- * evidence.
+ * Searches the output of the tested command for errors that our sandbox caused. The kernel doesn't
+ * notify us of denied operations, so the command's error messages are the only evidence.
  */
 #include "lab/drill/isolation/private.h"
 
@@ -19,7 +18,7 @@
 #define DELIMITERS "'\"`:"
 #define SEPARATORS DELIMITERS " \t,()[]"
 #define LINE_SHOWN 200
-#define OUTPUT_SEARCHED ((size_t)1 << 20)
+#define OUTPUT_SEARCHED (1L << 20) /* The number of bytes to search at each end of the output. */
 
 /*
  * explain_path() returns this sentinel, instead of an explanation, if the sandbox blocked a write
@@ -57,7 +56,6 @@ const char *obstacles_quote_path(struct pool *pool, const char *path)
 static const char *explain_path(const struct setup *setup, const char *path)
 {
 	const struct isolation *isolation = setup->isolation;
-	const struct private_directory *outer = directories_containing(&isolation->others, path);
 	const char *shown = obstacles_quote_path(setup->pool, path);
 	const char *parent = pool_copy(setup->pool, path, file_directory_length(path));
 
@@ -65,16 +63,17 @@ static const char *explain_path(const struct setup *setup, const char *path)
 	if (path_within(setup->request->workspace, path) ||
 	    access(file_exists(path) ? path : parent, W_OK) != 0)
 		return NULL;
-	if (isolation->has_mounts && (trees_contain(&isolation->without_overlay, path) ||
-					 (outer && !outer->has_overlay && !outer->is_target)))
+	if (isolation->has_mounts && (trees_contain(&isolation->mount_points, path) ||
+					 trees_contain(&isolation->read_only, path)))
 		return pool_format(setup->pool,
 		    "The command couldn't write to %s. The drill made the original read-only, "
 		    "because it couldn't mount a private copy in its place. Keep the file in the "
-		    "working directory instead.",
+		    "working directory, or increase --max-copy if the file didn't fit in the copy.",
 		    shown);
 	if (isolation->has_mounts)
 		return NULL;
-	if (trees_contain(&isolation->guarded, path))
+	if (trees_contain(&isolation->guarded, path) ||
+	    trees_contain(&isolation->landlock.aliases, path))
 		return pool_format(setup->pool,
 		    "The drill blocked a write to your original file %s. The drill can't "
 		    "redirect the write to a private copy, because %s. Keep the file in the "
@@ -191,7 +190,9 @@ static const char *advise_on_mounted_file(const struct setup *setup)
 
 static const char *explain_mount_error(const struct setup *setup, size_t number, const char *line)
 {
-	if (reports(line, "resource busy", "EBUSY") && advise_on_mounted_file(setup))
+	const bool is_busy = reports(line, "resource busy", "EBUSY");
+
+	if (is_busy && advise_on_mounted_file(setup))
 		return pool_format(setup->pool, "An operation failed with the message \"%s\". %s.",
 		    obstacles_quote(setup->pool, line), advise_on_mounted_file(setup));
 	if (reports_cross_device(line))
@@ -211,8 +212,9 @@ static const char *explain_mount_error(const struct setup *setup, size_t number,
 		    "limitation of the overlay file system that the drill uses. Keep the file in "
 		    "the working directory instead.",
 		    obstacles_quote(setup->pool, line));
-	return reports(line, "read-only file system", "EROFS") ? explain_denial(setup, number, line)
-							       : NULL;
+	return is_busy || reports(line, "read-only file system", "EROFS")
+		   ? explain_denial(setup, number, line)
+		   : NULL;
 }
 
 static const char *explain_cross_device_copy(const struct setup *setup, const char *line)
@@ -264,19 +266,21 @@ static void simplify_quotes(char *line)
 struct obstacles obstacles_find(const struct setup *setup, size_t number)
 {
 	const struct isolation *isolation = setup->isolation;
+	const bool may_block = isolation->has_mounted_mirror || isolation->landlock.ruleset >= 0;
+	const char *message = isolation->has_mounts ? "read-only file system" : "permission denied";
 	struct obstacles found = {.explanation = NULL};
 	char path[PATH_MAX], *line = NULL;
 	FILE *output = fopen(trial_path(setup, number, TRIAL_OUTPUT, path), "re");
-	size_t size = 0, searched = 0;
-	ssize_t len;
+	const long tail = (long)trial_file_size(setup, number, TRIAL_OUTPUT) - OUTPUT_SEARCHED;
+	size_t size = 0;
 
 	if (!output)
 		return found;
-	while (!found.explanation && searched < OUTPUT_SEARCHED &&
-	       (len = getline(&line, &size, output)) > 0) {
+	while (!found.explanation && getline(&line, &size, output) > 0) {
 		const char *explanation = NULL;
 
-		searched += (size_t)len;
+		if (ftell(output) > OUTPUT_SEARCHED && ftell(output) < tail)
+			(void)fseek(output, tail, SEEK_SET);
 		line[strcspn(line, "\n")] = '\0';
 		simplify_quotes(line);
 		if (isolation->has_mounts)
@@ -285,6 +289,9 @@ struct obstacles obstacles_find(const struct setup *setup, size_t number)
 			explanation = explain_cross_device_copy(setup, line);
 		else if (isolation->landlock.ruleset >= 0)
 			explanation = explain_landlock_error(setup, number, line);
+		if (explanation == in_public_directory ||
+		    (may_block && !found.denial && strcasestr(line, message)))
+			found.denial = obstacles_quote(setup->pool, line);
 		found.crosses_mounts = isolation->has_mounts && reports_cross_device(line);
 		if (explanation == in_public_directory)
 			found.needs_public_directory = true;
@@ -296,28 +303,18 @@ struct obstacles obstacles_find(const struct setup *setup, size_t number)
 	return found;
 }
 
-static bool has_crossed_mounts(const struct drill_trial *trial)
+const char *obstacles_describe(const struct setup *setup, size_t number)
 {
-	for (size_t i = 0; i < trial->n_runs; i++) {
-		if (trial->runs[i].status != 0 && reports_cross_device(trial->runs[i].output))
-			return true;
-	}
-	return false;
-}
+	const struct obstacles found = obstacles_find(setup, number);
 
-void obstacles_check_trials(const struct setup *setup, const struct drill *drill)
-{
-	for (size_t i = 0; i < drill->n_trials && setup->isolation->has_mounts; i++) {
-		if (!has_crossed_mounts(&drill->trials[i]))
-			continue;
-		setup->request->warn(setup->request->warn_context,
-		    pool_format(setup->pool,
-			"The trial %s might have failed only because of the drill. The command "
-			"couldn't rename or hard-link a file from one of the drill's mounts to "
-			"another. Use 'mv', or create the file in its destination directory",
-			drill->trials[i].name));
-		return;
-	}
+	/* A denial without a recognizable path counts only if the drill's first run had none. */
+	if (found.explanation || !found.denial ||
+	    (!found.needs_public_directory && obstacles_find(setup, 0).denial))
+		return found.explanation;
+	return pool_format(setup->pool,
+	    "The drill might have blocked a write, because the command printed \"%s\". Keep the "
+	    "file in $TMPDIR, or use a relative path without leaving the working directory.",
+	    found.denial);
 }
 
 const char *obstacles_suggest(const struct setup *setup)

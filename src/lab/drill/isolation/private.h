@@ -6,8 +6,9 @@
  * working directory is copied in full. The others can be large, so each is replaced by one of:
  *
  * - An overlay mount. This requires a mount namespace.
- * - A mirror, which is a copy that is limited in size. The user's links, and the absolute paths in
- *   the command's arguments and environment, are rewritten to point to the mirror.
+ * - A mirror, which is a copy that is limited in size. In a mount namespace, it is mounted over the
+ *   original, unless only a link leads there. If it isn't mounted, the user's links and the paths
+ *   in the command's arguments and environment are rewritten to point to it.
  *
  * The copies and the overlays' upper layers are stored under TRIAL_FILES, at their original
  * absolute paths. They are first created in a template, which is then copied for each trial.
@@ -18,10 +19,6 @@
  *   either, and a change stops the drill.
  * - A correct command may change any other original, such as a log file that is too large to copy.
  *   If a link leads there, it is named before the command runs. A change causes a warning.
- *
- * Mounts must never leave an original writable that the mirrors would have replaced. If a directory
- * can't have its overlay, the drill therefore uses Landlock, or else mounts the directory
- * read-only.
  *
  * If the first run fails because of the chosen arrangement, the drill tries another one.
  */
@@ -44,19 +41,16 @@
 struct private_directory {
 	const char *path; /* The absolute path, with symbolic links resolved. */
 	/*
-	 * True for the parent of the working directory. It gets no mirror in a mount namespace. If
-	 * it is a world-writable directory such as /tmp, only an overlay can protect it.
+	 * True for the parent of the working directory. If it is a world-writable directory such as
+	 * /tmp, only an overlay can protect it.
 	 */
 	bool is_optional;
+	bool has_overlay; /* If false, the directory has a mirror. */
+	bool is_mounted;  /* True if the overlay or the mirror appears at the original path. */
 	/*
-	 * True if the directory is isolated with an overlay mount. Otherwise, it is replaced by a
-	 * mirror.
-	 */
-	bool has_overlay;
-	/*
-	 * If true, the directory's files are represented by symbolic links instead of copies. We do
-	 * this for the home directory when HOME is unset, because we then can't point programs to
-	 * the copies by changing HOME.
+	 * If true, a mirror that isn't mounted has symbolic links instead of copies. We do this for
+	 * the home directory when HOME is unset, because we then can't point programs to the copies
+	 * by changing HOME.
 	 */
 	bool only_links;
 	/*
@@ -100,6 +94,7 @@ struct landlock {
 	 * True if the tested command may create files in world-writable directories such as /tmp.
 	 */
 	bool allows_public;
+	struct drill_names aliases; /* The other names of guarded files and of their ancestors. */
 };
 
 /* A directory can be huge, so a listing stops after about this many files. */
@@ -130,15 +125,8 @@ struct copy {
 	/* The size limits in bytes, for one file or one directory's entries, and for the rest. */
 	uint64_t item_max, left;
 	struct drill_names pending, directories;
-};
-
-/* The protection that replaces a missing overlay. It changes only in the order of this list. */
-enum overlay_substitute {
-	SUBSTITUTE_NONE,
-	SUBSTITUTE_TRY_LANDLOCK,  /* This is preferred, because the command can write to copies. */
-	SUBSTITUTE_TRY_READ_ONLY, /* The command failed, perhaps because of a hard-coded path. */
-	SUBSTITUTE_READ_ONLY,     /* Landlock is unavailable, or it obstructed the command. */
-	SUBSTITUTE_LANDLOCK,      /* The mounts failed, or they obstructed the command. */
+	struct drill_names finished; /* The inner mirrors, whose mount points must stay empty. */
+	bool is_mounted;             /* If true, the placeholders are mount points. */
 };
 
 struct isolation {
@@ -158,19 +146,20 @@ struct isolation {
 	struct drill_names shared, read_only;
 	size_t n_named;
 	bool has_tried_originals;
-	enum overlay_substitute substitute;
+	struct drill_names still_guarded; /* See give_up_mounts(). */
 
 	/* The remaining fields describe the current arrangement. */
 	struct private_directories others; /* The private directories besides the working one. */
 	struct drill_names guarded;
-	/* The originals that Landlock or a read-only mount guards in place of an overlay. */
-	struct drill_names without_overlay;
+	/* The entries that the mounted mirrors lack. Their originals are mounted read-only. */
+	struct drill_names mount_points;
 	struct drill_names exposed;  /* The link targets that have no copy. */
 	struct drill_names uncopied; /* See struct drill. */
 	/* The originals to which the directories above the mirrors link. */
 	struct drill_names neighbors;
 	struct listing neighbors_before;
-	bool has_mounts;
+	bool has_mounts, has_mounted_mirror, needs_redirection;
+	const char *outer_mount; /* The mount that surrounds the working directory, or NULL. */
 	/* A clause that says why 'has_mounts' is false, for use after "because". */
 	const char *why_no_mounts;
 	/*
@@ -221,7 +210,9 @@ const struct private_directory *directories_containing(
     const struct private_directories *directories, const char *path);
 /* Returns true if 'path' is one of the directories in 'trees', or is below one of them. */
 bool trees_contain(const struct drill_names *trees, const char *path);
-/* Returns false for the mirror of a link's target, because a correct command may write there. */
+/* Returns true if the command sees a private copy at the original path 'path'. */
+bool path_is_mounted(const struct isolation *isolation, const char *path);
+/* Returns false for a target that isn't mounted, because a correct command may write there. */
 bool directory_is_guarded(const struct private_directory *directory);
 /*
  * Returns true for the home directory if HOME is unset, unless it contains the working directory.
@@ -244,6 +235,7 @@ bool path_is_installed(const char *path);
 
 /* Appends the paths of a directory's entries in sorted order. Returns false if it is unreadable. */
 bool listing_read_directory(struct pool *pool, const char *path, struct drill_names *entries);
+void listing_add_file(struct listing *listing, const char *path, bool is_root);
 /*
  * Adds the paths in 'roots' and the files below them, in breadth-first order. Returns false if it
  * stopped at LISTING_MAX. That limit doesn't apply to the working directory.
@@ -289,8 +281,6 @@ bool fallback_has_mirror(const struct setup *setup, const struct user_link *link
  * links. The next call restores the copies. Returns false if it changed nothing.
  */
 bool fallback_advance(const struct setup *setup);
-/* Restores the copies, and lets fallback_advance() start again. */
-void fallback_reset(struct isolation *isolation);
 
 /* mounts.c */
 
@@ -329,10 +319,10 @@ struct copy copy_to_template(const struct setup *setup, enum copy_kind kind);
  */
 MUST_CHECK int copy_pending(struct copy *copy, struct error *err);
 /*
- * Creates a link to each pending path that the template lacks, and leaves only those paths pending.
- * The user's own links are copied instead. Fails with ERR_RUN.
+ * Creates a link or a mount point for each pending path that the template lacks, and leaves only
+ * those paths pending. The user's own links are copied instead. Fails with ERR_RUN.
  */
-MUST_CHECK int copy_as_links(struct copy *copy, struct error *err);
+MUST_CHECK int copy_placeholders(struct copy *copy, struct error *err);
 /* Gives the copied directories their original permissions and times. Call this last. */
 void copy_finish(const struct copy *copy);
 /* Creates the directories that lead to 'path' in the template. Fails with ERR_RUN. */

@@ -258,6 +258,7 @@ int drill_run_process(const struct setup *setup, size_t number, const char *targ
 	if (rc == 0)
 		rc = watch_check(setup, &before, err);
 	pool_done(&before.pool);
+	run->obstacle = obstacles_describe(setup, number);
 	/*
 	 * The sandbox sends us a signal when it blocks the tested command from using the user's own
 	 * estate. We report the blocked attempt only if the command succeeded anyway, because a

@@ -42,13 +42,12 @@ static bool redirect_file(
     const struct setup *setup, size_t number, const char *real, struct bytes *out)
 {
 	const struct isolation *isolation = setup->isolation;
-	const struct private_directory *outer = directories_containing(&isolation->others, real);
-	const bool is_copied = path_within(isolation->directory, real)
-				   ? !isolation->has_mounts
-				   : outer && !outer->has_overlay;
+	const bool is_copied = path_within(isolation->directory, real) ||
+			       directories_containing(&isolation->others, real);
 	char copy[PATH_MAX];
 
-	if (!is_copied || path_within(setup->request->workspace, real))
+	if (!is_copied || path_is_mounted(isolation, real) ||
+	    path_within(setup->request->workspace, real))
 		return false;
 	bytes_append_text(out, trial_file(setup, number, real, copy));
 	return true;

@@ -189,7 +189,8 @@ bool drill_has_warnings(const struct drill_view *view)
 {
 	return view->drill->has_untested_waits || count_lacking_login(view->drill) > 0 ||
 	       find_untested_recovery(view->drill) || scenario_find_lockout(view->drill) ||
-	       scenario_hides_failures(view->drill) || view->drill->wrong_region;
+	       scenario_hides_failures(view->drill) || view->drill->wrong_region ||
+	       view->drill->obstacle;
 }
 
 static void append_warnings(const struct drill_view *view, struct bytes *out)
@@ -198,6 +199,9 @@ static void append_warnings(const struct drill_view *view, struct bytes *out)
 
 	if (view->drill->wrong_region)
 		bytes_append_format(out, " %s", view->drill->wrong_region);
+	if (view->drill->obstacle)
+		bytes_append_text(
+		    out, " The drill's restrictions on the command might have changed the result.");
 	if (view->drill->has_untested_waits)
 		bytes_append_text(out, " " DRILL_WAITS_UNTESTED);
 	if (count_lacking_login(view->drill) > 0)
@@ -353,8 +357,9 @@ static void append_uncopied(const struct drill *drill, struct bytes *out)
 	    "copy these paths: ");
 	drill_append_paths(&drill->uncopied, out);
 	bytes_append_text(out,
-	    ". The command saw a new or rewritten symbolic link, a disconnected socket or pipe, or "
-	    "no file at all. The field 'uncopied-paths' in the JSON output lists every such path.");
+	    ". Such a path can be read-only or missing, a new or rewritten symbolic link, or a "
+	    "disconnected socket or pipe. The field 'uncopied-paths' in the JSON output lists "
+	    "every such path.");
 }
 
 void drill_append_caveat(const struct drill *drill, size_t index, struct bytes *out)
@@ -376,11 +381,7 @@ void drill_append_caveat(const struct drill *drill, size_t index, struct bytes *
 		    "drill assumes that the command stores this password somewhere else.",
 		    drill->untraced_users.items[user]);
 	else if (user == drill->untraced_users.count && drill->obstacle)
-		bytes_append_format(out,
-		    "The results may be incomplete. The drill restricts file and network access, "
-		    "which caused one of the command's operations to fail. The command ignored the "
-		    "failure and continued. %s",
-		    drill->obstacle);
+		bytes_append_text(out, drill->obstacle);
 	else
 		bytes_append_text(out,
 		    "The drill didn't test what happens if you rerun the command while an HSM "

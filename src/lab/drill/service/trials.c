@@ -134,6 +134,7 @@ int service_execute(
 		    whole.status, setup->request->workspace);
 	if (failure[0] != '\0')
 		return error_raisef(err, ERR_RUN, "%s", failure);
+	trial->runs[0].obstacle = whole.obstacle;
 	if (!trial->was_injected) {
 		struct bytes summary = BYTES_INIT;
 
