@@ -357,6 +357,7 @@ class DirectoryTest(IsolationCase):
     def test_drill_handles_unreadable_files_and_read_only_directories(self):
         pathlib.Path(self.estate.path("secret")).touch(0)
         os.mkdir(self.estate.path("lost+found"), 0)
+        self.addCleanup(os.rmdir, self.estate.path("lost+found"))
         self.env["TMPDIR"] = self.shared_file("tmp")
         os.mkdir(self.env["TMPDIR"])
         for machine in one_of(self, WITHOUT_MOUNTS):
