@@ -535,6 +535,12 @@ static int run_command(struct command_context *context, const struct args *args,
 static void write_guesses(struct bytes *text)
 {
 	bytes_append_text(text,
+	    "To test whether your code depends on one of localhsm's guesses about undocumented "
+	    "AWS behavior, pass the guess's name to --guess. localhsm then behaves as if that "
+	    "guess were wrong. The command receives the guess's name in the LOCALHSM_GUESS "
+	    "environment variable. The --guess option affects the CloudHSM tools, the libraries, "
+	    "and the AWS API endpoint. It doesn't affect localhsm's own commands, such as "
+	    "'localhsm status'.\n\n"
 	    "The --guess option accepts the following names. Each entry describes "
 	    "the guess, and then the alternative behavior that the option simulates.\n");
 	for (size_t i = 0; i < ARRAY_LENGTH(guesses); i++)
@@ -555,9 +561,6 @@ const struct command command_run = {
 	"your own estate. To speed up logins, the temporary estate uses weaker password hashing. "
 	"The temporary estate is deleted when the command exits. If you specify both --snapshot "
 	"and --apply, the snapshot is loaded first.\n\n"
-	"If all of the command's API requests went to Regions without resources, while another "
-	"Region has some, 'localhsm run' names those Regions. This note doesn't change the exit "
-	"status.\n\n"
 	"Signals are forwarded to the command, and 'localhsm run' exits with the command's exit "
 	"status. The status is 125 if 'localhsm run' itself fails, 126 if the command can't be "
 	"executed, and 127 if the command is not found.\n\n"
@@ -616,11 +619,9 @@ const struct command command_run = {
 	"socket. If the system doesn't allow namespaces, 'localhsm run' prints a warning and "
 	"leaves the network available. This isolation protects against mistakes, not against "
 	"malicious code: the command can still read your files.\n\n"
-	"To test whether your code depends on one of localhsm's guesses about undocumented AWS "
-	"behavior, pass the guess's name to --guess. localhsm then behaves as if that guess were "
-	"wrong. The command receives the guess's name in the LOCALHSM_GUESS environment variable. "
-	"The --guess option affects the CloudHSM tools, the libraries, and the AWS API endpoint. "
-	"It doesn't affect localhsm's own commands, such as 'localhsm status'.",
+	"If all of the command's API requests went to Regions without resources, while another "
+	"Region has some, 'localhsm run' names those Regions. This note doesn't change the exit "
+	"status.",
     OPTIONS(options),
     EXAMPLES({
 	{"Create a temporary cluster with one crypto user, and list that user's keys",
