@@ -565,7 +565,7 @@ const struct command command_run = {
 	"status. The status is 125 if 'localhsm run' itself fails, 126 if the command can't be "
 	"executed, and 127 if the command is not found.\n\n"
 	"An interactive session exits with status 0 even if its commands fail. With --fail-on any, "
-	"every error or warning from the simulator makes 'localhsm run' print a summary and fail. "
+	"an error or a warning from the simulator makes 'localhsm run' print a summary and fail. "
 	"That value suits only a command that expects no error, because scripts that retry and "
 	"many PKCS #11 programs cause errors on purpose.",
     .details =
@@ -602,10 +602,9 @@ const struct command command_run = {
 	"snapshot that had expired when it was loaded.\n\n"
 	"If the command succeeds, the summary by default shows only these mistakes: "
 	"a stray character in a new password, a command that would be invalid on any cluster, a "
-	"command that "
-	"failed because its session's login had failed, and a quorum token that was generated "
-	"outside a session. With --strict but without --lag, 'localhsm run' also says if an "
-	"asynchronous operation finished at once, because the command's waits were then not "
+	"command that failed because its session's login had failed, and a quorum token that was "
+	"generated outside a session. With --strict but without --lag, 'localhsm run' also says "
+	"if an asynchronous operation finished at once, because the command's waits were then not "
 	"tested.\n\n"
 	"Even if the command succeeds, 'localhsm run' warns about behavior that is slow or "
 	"unreliable on a real cluster, such as searching for a key before every signature. For "
