@@ -130,6 +130,11 @@ class Version090Test(Version060Test):
     SLOW = released.Version090Test.SLOW
 
 
+class Version0100Test(Version060Test):
+    ARCHIVE, ANSWERS = released.Version0100Test.ARCHIVE, released.Version0100Test.ANSWERS
+    SLOW = released.Version0100Test.SLOW
+
+
 class Version050Test(Dumped, lab.LabTest):
     ARCHIVE, ANSWERS = released.Version050Test.ARCHIVE, released.Version050Test.ANSWERS
     SLOW = released.Version050Test.SLOW
