@@ -678,6 +678,12 @@ class MissingOverlayTest(OutsideCase):
         self.assertEqual((data["uncopied-paths"], os.listdir(self.user)), ([str(archive), str(log)], [".local"]))
         self.assertIn(f"couldn't write to {log}.", data["limits"][0]["reason"])
 
+    def test_blocked_write_is_reported_even_if_the_message_lacks_the_path(self):
+        self.secret.with_name("log").write_bytes(bytes(1 << 20))
+        for script, message in (("carol && exit; sed -i 1d ../secrets/log", "resource busy"),
+                                ("cd ../secrets; echo >>log || true", "Read-only file system")):
+            self.assertIn(message, self.assertCopied("job", script)["limits"][0]["reason"])
+
     @unittest.skipIf(LANDLOCK_VERSION < 3, "it needs Landlock")
     def test_checkout_stays_guarded_if_a_hard_link_needs_redirection(self):
         (self.outside / ".git").mkdir()

@@ -66,9 +66,10 @@ static const char *explain_path(const struct setup *setup, const char *path)
 	if (isolation->has_mounts && (trees_contain(&isolation->mount_points, path) ||
 					 trees_contain(&isolation->read_only, path)))
 		return pool_format(setup->pool,
-		    "The command couldn't write to %s. The drill made the original read-only, "
-		    "because it couldn't mount a private copy in its place. Keep the file in the "
-		    "working directory, or increase --max-copy if the file didn't fit in the copy.",
+		    "The command couldn't write to %s. The drill mounted the original "
+		    "read-only. Keep the file in the working directory. If the file was too large "
+		    "to copy, you can instead increase --max-copy, of which a partial copy gets a "
+		    "tenth, or free some space in TMPDIR.",
 		    shown);
 	if (isolation->has_mounts)
 		return NULL;
@@ -266,8 +267,6 @@ static void simplify_quotes(char *line)
 struct obstacles obstacles_find(const struct setup *setup, size_t number)
 {
 	const struct isolation *isolation = setup->isolation;
-	const bool may_block = isolation->has_mounted_mirror || isolation->landlock.ruleset >= 0;
-	const char *message = isolation->has_mounts ? "read-only file system" : "permission denied";
 	struct obstacles found = {.explanation = NULL};
 	char path[PATH_MAX], *line = NULL;
 	FILE *output = fopen(trial_path(setup, number, TRIAL_OUTPUT, path), "re");
@@ -277,6 +276,10 @@ struct obstacles obstacles_find(const struct setup *setup, size_t number)
 	if (!output)
 		return found;
 	while (!found.explanation && getline(&line, &size, output) > 0) {
+		const bool is_denial =
+		    isolation->mount_points.count > 0
+			? strcasestr(line, "read-only file") || strcasestr(line, "resource busy")
+			: isolation->landlock.ruleset >= 0 && strcasestr(line, "permission denied");
 		const char *explanation = NULL;
 
 		if (ftell(output) > OUTPUT_SEARCHED && ftell(output) < tail)
@@ -289,8 +292,7 @@ struct obstacles obstacles_find(const struct setup *setup, size_t number)
 			explanation = explain_cross_device_copy(setup, line);
 		else if (isolation->landlock.ruleset >= 0)
 			explanation = explain_landlock_error(setup, number, line);
-		if (explanation == in_public_directory ||
-		    (may_block && !found.denial && strcasestr(line, message)))
+		if (explanation == in_public_directory || (!found.denial && is_denial))
 			found.denial = obstacles_quote(setup->pool, line);
 		found.crosses_mounts = isolation->has_mounts && reports_cross_device(line);
 		if (explanation == in_public_directory)
@@ -306,10 +308,10 @@ struct obstacles obstacles_find(const struct setup *setup, size_t number)
 const char *obstacles_describe(const struct setup *setup, size_t number)
 {
 	const struct obstacles found = obstacles_find(setup, number);
+	const bool is_ambiguous = !setup->isolation->has_mounts && !found.needs_public_directory;
 
-	/* A denial without a recognizable path counts only if the drill's first run had none. */
-	if (found.explanation || !found.denial ||
-	    (!found.needs_public_directory && obstacles_find(setup, 0).denial))
+	/* "Permission denied" has many causes, so it counts only if the first run lacked it. */
+	if (found.explanation || !found.denial || (is_ambiguous && obstacles_find(setup, 0).denial))
 		return found.explanation;
 	return pool_format(setup->pool,
 	    "The drill might have blocked a write, because the command printed \"%s\". Keep the "
