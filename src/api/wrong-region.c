@@ -154,12 +154,10 @@ void wrong_region_explain(struct estate *estate, struct bytes *text)
 	if (is_wrong && suggested)
 		bytes_append_format(text,
 		    "All of the command's API requests went to %s, where the estate has no "
-		    "resources. "
-		    "The estate's resources are in %s. Set AWS_REGION and AWS_DEFAULT_REGION to "
-		    "%s, or "
-		    "change the Region that the command specifies. If the resources come from an "
-		    "estate "
-		    "file, you can set its top-level 'region' field instead.",
+		    "resources. The estate's resources are in %s. If the command specifies a "
+		    "Region, change that Region. Otherwise, set AWS_REGION and AWS_DEFAULT_REGION "
+		    "to %s. If the resources come from an estate file, you can set its top-level "
+		    "'region' field instead.",
 		    bytes_text(&requested), bytes_text(&occupied), suggested);
 	bytes_done(&requested);
 	bytes_done(&occupied);

@@ -6,7 +6,7 @@ import unavailable
 from lab import PASSWORD, LabTest
 
 DESCRIBE = "localhsm cloudhsmv2 describe-clusters"
-NOTE = r"requests went to eu-west-1, .* resources are in us-east-1\. Set AWS_REGION"
+NOTE = r"requests went to eu-west-1, .* resources are in us-east-1\. .* AWS_REGION .* to us-east-1"
 LIST_KEYS = """curl -fsS -d {} -H 'X-Amz-Target: TrentService.ListKeys' "$AWS_ENDPOINT_URL" \\
     -H 'Authorization: AWS4-HMAC-SHA256 Credential=a/20260101/eu-west-1/kms/aws4_request'"""
 UP = f"localhsm up --name abroad --admin-password {PASSWORD}"

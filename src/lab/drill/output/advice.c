@@ -46,7 +46,7 @@
 #define LIST_KMS_KEYS                                                                              \
 	"ids=$(aws kms list-keys --query 'Keys[].KeyId' --output text) || exit 1\n"                \
 	"keys=$(for id in $ids; do\n"                                                              \
-	"  aws kms describe-key --key-id \"$id\" || exit 1\n"                                      \
+	"  aws kms describe-key --key-id \"$id\" --output json || exit 1\n"                        \
 	"done) || exit 1\n"
 #define UNLESS_KEY_IS_EVERYWHERE(action)                                                           \
 	"keys=$(cloudhsm-cli key list --verbose --filter \"attr.label=$label\")\n"                 \
