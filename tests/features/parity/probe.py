@@ -268,6 +268,16 @@ class Recording(Case):
         self.assertEqual(self.steps["hsm-info"]["err"],
                          "".join(form.format(each, "<user>") for each in masks.values()) + kept)
 
+    def test_random_data_that_resembles_an_address_or_a_name_is_kept(self):
+        self.begin()
+        address = self.estate.config()["clusters"][0]["cluster"]["servers"][0]["hostname"]
+        kept = json.dumps({"modulus": f"0xc3{address.replace('.', 'e')}7f", "signature": "Ab+vm/Cd",
+                           "wrapped_key_data": "VM+A/jd=", "wrapped-key-data": "Ab/jD+Cd"})
+        self.estate.write("log", f'{kept} {{"path": "/srv/jd/vm"}} ec2-{address.replace(".", "-")}\n')
+        self.wrap('cat "$NOTES/log" >&2')
+        self.probe(before=("env", "HOSTNAME=vm", "USER=jd"))
+        self.assertEqual(self.steps["hsm-info"]["err"], f'{kept} {{"path": "/srv/<user>/<host>"}} ec2-<address>\n')
+
     def test_masking_does_not_reveal_a_password_that_is_a_common_word(self):
         self.begin("admin user change-password --username morgana --role admin --password cloudhsm; "
                    "echo 'admin morgana:cloudhsm' >people")
