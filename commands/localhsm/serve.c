@@ -16,7 +16,6 @@
 #include "lab/status-page.h"
 #include "localhsm/server.h"
 
-#include <arpa/inet.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -257,11 +256,10 @@ static void fill_environment(
 
 static int bypass_proxies(const struct server_address *address, struct error *err)
 {
-	char host[INET6_ADDRSTRLEN] = "";
+	char host[INET6_ADDRSTRLEN];
 	int rc = run_bypass_proxies(&environment_variables, LOOPBACK_HOSTS, err);
 
-	(void)inet_ntop(address->family, &address->v6, host, sizeof(host));
-	if (rc == 0 && strcmp(host, "127.0.0.1") != 0)
+	if (rc == 0 && strcmp(server_address_host(address, host), "127.0.0.1") != 0)
 		rc = run_bypass_proxies(&environment_variables, host, err);
 	return rc;
 }

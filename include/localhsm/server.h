@@ -57,6 +57,8 @@ bool server_address_is_loopback(const struct server_address *address);
  * the IPv4 loopback address.
  */
 struct server_address server_address_for_client(const struct server_address *address);
+/* Formats the IP address in 'host', without brackets or a port, and returns 'host'. */
+const char *server_address_host(const struct server_address *address, char host[INET6_ADDRSTRLEN]);
 /* Formats the address as an HTTP URL in 'url', and returns 'url'. */
 const char *server_address_url(const struct server_address *address, char url[SERVER_URL_SIZE]);
 

@@ -135,13 +135,19 @@ struct server_address server_address_for_client(const struct server_address *add
 	return is_wildcard(address) ? loopback(AF_INET, address->port) : *address;
 }
 
+const char *server_address_host(const struct server_address *address, char host[INET6_ADDRSTRLEN])
+{
+	if (!inet_ntop(address->family, &address->v6, host, INET6_ADDRSTRLEN))
+		host[0] = '\0';
+	return host;
+}
+
 const char *server_address_url(const struct server_address *address, char url[SERVER_URL_SIZE])
 {
 	const bool is_v6 = address->family == AF_INET6;
-	char name[INET6_ADDRSTRLEN] = "";
+	char host[INET6_ADDRSTRLEN];
 
-	(void)inet_ntop(address->family, &address->v6, name, sizeof(name));
-	(void)snprintf(url, SERVER_URL_SIZE, "http://%s%s%s:%u", is_v6 ? "[" : "", name,
-	    is_v6 ? "]" : "", address->port);
+	(void)snprintf(url, SERVER_URL_SIZE, "http://%s%s%s:%u", is_v6 ? "[" : "",
+	    server_address_host(address, host), is_v6 ? "]" : "", address->port);
 	return url;
 }
