@@ -12,7 +12,7 @@
 
 #define UTF8_BOM "\xef\xbb\xbf"
 
-/* Returns the length of the UTF-8 byte order mark at the start of the data, or 0 if there is none. */
+/* Returns the length of a leading UTF-8 byte order mark, or 0 if the data has none. */
 size_t utf8_bom_length(const void *data, size_t len);
 
 /* The characters of a file: where it has them, if it is in UTF-8, or else in a copy. */

@@ -250,8 +250,9 @@ static int verify_certificate(
 
 const char *connection_ca_file(const struct connection *connection)
 {
-	return connection->single.address ? connection->single.ca_file
-					  : config_ca_file(connection->client->config, connection->index);
+	return connection->single.address
+		   ? connection->single.ca_file
+		   : config_ca_file(connection->client->config, connection->index);
 }
 
 static int check_certificate(

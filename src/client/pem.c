@@ -132,8 +132,7 @@ bool pem_append_der_conversion(const char *path, struct bytes *command)
 
 	quoted_append_word(&word, path);
 	name = bytes_text(&word);
-	/* The output file isn't the last word, because a message can add a period after that word.
-	 */
+	/* The output file isn't the last word, because a message can end with a period. */
 	if (is_der)
 		bytes_append_format(command,
 		    "cp -- %s %s.der && openssl x509 -in %s.der -out %s -inform DER", name, name,

@@ -109,7 +109,8 @@ bool crypto_is_der_certificate(const void *data, size_t len)
 	bool is_der;
 
 	key_file_read(&file, "", data, len);
-	is_der = file.wrapping == WRAPPING_DER && file.count > 0 && file.pieces[0].piece == PIECE_CERTIFICATE;
+	is_der = file.wrapping == WRAPPING_DER && file.count > 0 &&
+		 file.pieces[0].piece == PIECE_CERTIFICATE;
 	crypto_clear_errors();
 	key_file_done(&file);
 	return is_der;

@@ -151,10 +151,8 @@ static int check_other_regions(
 		if (rc == 0 && region[0] != '\0' && strcmp(region, plan->region) != 0)
 			rc = place_refuse_member(&plan->clusters[index].place, "name", err,
 			    "cluster %s in Region %s already has this name, but the file's Region "
-			    "defaults to %s. "
-			    "To use that cluster, add \"region\": \"%s\" at the top level of the "
-			    "file. "
-			    "To create another cluster, choose another name",
+			    "defaults to %s. To use that cluster, add \"region\": \"%s\" at the "
+			    "top level of the file. To create another cluster, choose another name",
 			    other->id, region, plan->region, region);
 	}
 	cluster_names_done(&names);

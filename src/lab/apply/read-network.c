@@ -139,8 +139,7 @@ int apply_read_networks(struct lab_plan *plan, const struct json *array, struct 
 	if (rc == 0 && plan->has_region && plan->n_networks > 0 && !apply_cluster_vpc(plan))
 		rc = place_refuse(&plan->networks_place, err,
 		    "none of the networks is in the file's Region, which is %s. Use Availability "
-		    "Zones "
-		    "such as %sa, or change the 'region' field",
+		    "Zones such as %sa, or change the 'region' field",
 		    plan->region, plan->region);
 	return rc;
 }

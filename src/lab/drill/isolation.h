@@ -116,8 +116,7 @@ struct obstacles {
 };
 /* Searches a trial's output for errors that the sandbox caused. */
 struct obstacles obstacles_find(const struct setup *setup, size_t number);
-/* Explains an operation that the sandbox blocked or might have blocked in a run, or returns NULL.
- */
+/* Explains an operation that the sandbox might have blocked in a run, or returns NULL. */
 const char *obstacles_describe(const struct setup *setup, size_t number);
 /*
  * Returns general troubleshooting advice for a failure that the sandbox might have caused. Use this
