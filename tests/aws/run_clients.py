@@ -102,12 +102,18 @@ class ClientsTest(EndpointTest):
                                         "print(session.region_name, session.get_credentials().access_key)")
         for name, profile, others, region in (
                 ("AWS_PROFILE", "prod", {}, "eu-central-1"), ("AWS_PROFILE", "keys", {}, "us-east-1"),
-                ("AWS_DEFAULT_PROFILE", "two words", {"AWS_REGION": "sa-east-1"}, "sa-east-1")):
+                ("AWS_DEFAULT_PROFILE", "two words", {"AWS_DEFAULT_REGION": "sa-east-1"}, "sa-east-1")):
             done = self.script(f"""set -u; localhsm --profile "${name}" {REGION_OF_CALL}
                 unset AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY; {sys.executable} session.py
                 cat "$AWS_CONFIG_FILE" "$AWS_SHARED_CREDENTIALS_FILE" >&2""", **{name: profile}, **others)
             self.assertEqual([region, region, "test"], done.stdout.split())
             self.assertNotIn("REAL", done.stderr)
+
+    def test_variables_do_not_change_the_settings_of_the_selected_profile(self):
+        done = self.script(f"""localhsm {REGION_OF_CALL}; unset AWS_REGION AWS_DEFAULT_OUTPUT
+            localhsm --profile prod kms create-key | jq -r .KeyMetadata.Arn | cut -d: -f4""",
+                           AWS_PROFILE="prod", AWS_REGION="sa-east-1", AWS_DEFAULT_OUTPUT="table")
+        self.assertEqual(["sa-east-1", "eu-central-1"], done.stdout.split())
 
     def after_print_env(self, show, options="", **variables):
         return self.estate.shell(f'eval "$(localhsm serve --print-env {options})"; echo "{show}"',

@@ -10,11 +10,12 @@
 #include "lab/run.h"
 
 #include <string.h>
+#include <strings.h>
 
 /*
  * These settings are copied from each of the user's named AWS profiles to the dummy profile that
- * replaces it. The default profile and the selected profile get them from the caller of
- * aws_profiles_write_dummies() instead.
+ * replaces it. The dummy default profile gets them from the caller of aws_profiles_write_dummies()
+ * instead.
  */
 static const char *const caller_settings[] = {"region", "output"};
 static const char *const preferences[] = {"cli_binary_format", "cli_follow_urlparam", "cli_pager",
@@ -24,7 +25,8 @@ struct profile_writer {
 	const char *url;
 	struct bytes *config, *credentials;
 	bool has_selected;     /* True if the user's files define the selected profile. */
-	struct bytes selected; /* The settings that were copied from the user's selected profile. */
+	struct bytes selected; /* The preferences that were copied from the selected profile. */
+	struct bytes region, output; /* The selected profile's own values, which can be empty. */
 };
 
 static void append_option(struct bytes *out, const char *name, const char *value)
@@ -44,6 +46,15 @@ static void begin_profile(struct bytes *out, const char *name, bool is_in_config
 	append_option(out, "endpoint_url", url);
 }
 
+static void remember_setting(
+    const struct aws_profile_line *line, const char *name, struct bytes *value)
+{
+	if (!line->is_selected || !line->name || strcasecmp(line->name, name) != 0)
+		return;
+	bytes_clear(value);
+	bytes_append_text(value, line->value);
+}
+
 static void copy_line(void *context, const struct aws_profile_line *line)
 {
 	struct profile_writer *writer = context;
@@ -54,6 +65,8 @@ static void copy_line(void *context, const struct aws_profile_line *line)
 	if (is_preference && line->is_selected && line->is_in_config)
 		append_option(&writer->selected, line->name, line->value);
 	writer->has_selected |= line->is_selected;
+	remember_setting(line, "region", &writer->region);
+	remember_setting(line, "output", &writer->output);
 	if (strcmp(line->profile, "default") == 0 || (line->is_selected && line->is_in_config))
 		return;
 	if (!line->name)
@@ -64,13 +77,13 @@ static void copy_line(void *context, const struct aws_profile_line *line)
 		append_option(out, line->name, line->value);
 }
 
-/* Writes the user's current settings to the config file, as the profile 'name'. */
+/* Writes the selected profile to the config file, under the name 'name'. */
 static void write_selected(
-    const struct profile_writer *writer, const struct run_redirection *request, const char *name)
+    const struct profile_writer *writer, const char *name, const char *region, const char *output)
 {
 	begin_profile(writer->config, name, strcmp(name, "default") != 0, writer->url);
-	append_option(writer->config, "region", request->region);
-	append_option(writer->config, "output", request->output);
+	append_option(writer->config, "region", region);
+	append_option(writer->config, "output", output);
 	bytes_append_text(writer->config, bytes_text(&writer->selected));
 }
 
@@ -87,9 +100,13 @@ bool aws_profiles_write_dummies(const struct run_redirection *request, const cha
 		writer.has_selected = false;
 	}
 	if (writer.has_selected && !is_default)
-		write_selected(&writer, request, request->profile);
-	write_selected(&writer, request, "default");
+		write_selected(&writer, request->profile,
+		    writer.region.len > 0 ? bytes_text(&writer.region) : request->region,
+		    writer.output.len > 0 ? bytes_text(&writer.output) : NULL);
+	write_selected(&writer, "default", request->region, request->output);
 	begin_profile(credentials, "default", false, url);
 	bytes_done(&writer.selected);
+	bytes_done(&writer.region);
+	bytes_done(&writer.output);
 	return writer.has_selected || is_default;
 }
