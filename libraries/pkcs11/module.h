@@ -85,6 +85,7 @@ struct session {
 	TAILQ_HEAD(owned_keys, owned_key) owned_keys;
 	/* The state of an active search. C_FindObjects returns the object IDs in 'found'. */
 	bool is_finding;
+	bool has_early_search; /* True if a search failed for lack of a login, until one works. */
 	uint64_t *found;
 	size_t n_found, n_returned;
 	/* The remaining fields are set only under 'localhsm run', by watch.c. */

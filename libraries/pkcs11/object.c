@@ -395,7 +395,7 @@ static void collect_match(void *context, const struct key_view *key)
  * this search failed, logs in, and searches again (issue 421 of mtrojnar/osslsigncode). The failure
  * is therefore routine, and matters only if the application never searches after a login.
  */
-static struct result search_before_login(void)
+static struct result search_before_login(struct session *session)
 {
 	static const char fix[] = "Call C_Login before you search";
 	struct error err = ERROR_INIT;
@@ -406,6 +406,7 @@ static struct result search_before_login(void)
 		    "--guess PKCS11_SEARCH_BEFORE_LOGIN");
 	else if (leniency_check(LENIENCY_PKCS11_EARLY_SEARCH, &err) == 0)
 		return RESULT_OK;
+	session->has_early_search = true;
 	application_report_early_search(&module.application,
 	    "C_FindObjectsInit returned CKR_USER_NOT_LOGGED_IN", err.text, fix);
 	return refuse_harmless(CKR_USER_NOT_LOGGED_IN, "%s" FIX "%s", err.text, fix);
@@ -422,7 +423,7 @@ static struct result search_keys(
 	int rc = key_search(connection, filter, &session->found, &n_candidates, &err);
 
 	if (hides_keys(session, (enum error_code)rc) && !certificate_store_is_enabled(session))
-		return search_before_login();
+		return search_before_login(session);
 	/* A search for certificates doesn't require a login. */
 	if (hides_keys(session, (enum error_code)rc) ||
 	    (rc == ERR_USER_REQUIRED &&
@@ -558,8 +559,10 @@ struct result object_find_init(
 		explain_absence(session, &search, template, count);
 	if (is_possible && is_ok(result))
 		missing_certificate_check(session, &(struct raw_template){template, count});
-	if (is_ok(result))
+	if (is_ok(result)) {
 		watch_search(session, template, count, search.label);
+		session->has_early_search = false;
+	}
 	session->is_finding = true;
 	if (!is_ok(result))
 		object_find_final(session);
@@ -590,6 +593,11 @@ struct result object_find(
 
 struct result object_find_final(struct session *session)
 {
+	/* OpenSSH ends even a search that failed, before it logs in and searches again. */
+	if (!session->is_finding && session->has_early_search)
+		return refuse_harmless(CKR_OPERATION_NOT_INITIALIZED,
+		    "No search is active, because C_FindObjectsInit failed" FIX
+		    "Call C_Login before you search");
 	if (!session->is_finding)
 		return operation_refuse_inactive();
 	free(session->found);

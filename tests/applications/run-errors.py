@@ -45,6 +45,10 @@ with rejected: session.call("C_Encrypt", b"data", 4, ck.buffer(bytes(64)), ctype
             recover = "session.login(PIN)\nsession.find({})"
             self.assertEqual("", self.summary(search * 2 + recover, prelude=LOAD))
             self.assertEqual("", self.summary(search + recover, "--fail-on", "any", status=0, prelude=LOAD))
+        with self.subTest("The application ends the failed search, as OpenSSH does."):
+            end = '\nwith rejected: session.call("C_FindObjectsFinal")\n'
+            self.assertEqual("", self.summary(search + end + recover, prelude=LOAD))
+            self.assertIn("Error 1 of 1: C_FindObjectsFinal", self.summary(search + recover + end, prelude=LOAD))
         with self.subTest("The login fails."):
             self.assertIn("Error 1 of 2: C_Login",
                           self.summary(search + 'with rejected: session.login("alice:wrong-pass")', prelude=LOAD))
