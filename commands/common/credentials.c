@@ -54,6 +54,10 @@ int credentials_take(const char *role_variable, const char *pin_variable,
 		rc = error_raise(err, ERR_CREDENTIALS_ROLE, role_variable, role);
 	else
 		rc = take_pin(pin_variable, pin, &taken, err);
+	if (role && rc == ERR_CREDENTIALS_ROLE && strchr(role, '\r'))
+		error_set_hint(err,
+		    "The role contains a carriage return (U+000D). If the variables come from a "
+		    "file, save the file with LF line endings, and load it again.");
 	if (pin)
 		secret_wipe(pin, strlen(pin));
 	if (rc != 0) {

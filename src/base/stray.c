@@ -29,6 +29,9 @@ static const struct {
     STRAY("\r", "a carriage return (U+000D)"),
     STRAY("\n", "a line feed (U+000A)"),
     STRAY(UTF8_BOM, "a byte order mark (U+FEFF)"),
+    /* A shell drops the NUL bytes of a UTF-16 file, but keeps its byte order mark. */
+    STRAY("\xff\xfe", "a UTF-16 byte order mark"),
+    STRAY("\xfe\xff", "a UTF-16 byte order mark"),
 };
 
 /* Adds a sentence to the hint for each end of the value that has a stray character. */

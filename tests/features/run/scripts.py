@@ -111,6 +111,13 @@ class ScriptsTest(LabTest):
         self.assertIn("user create", stored)
         self.assertNotRegex(said + stored, "(?i)xyzzy|plugh|U.FF21")
 
+    def test_variables_from_windows_files_get_their_true_cause(self):
+        said = self.summary("CLOUDHSM_ROLE='crypto-user\r' cloudhsm-cli key list\n"
+                            f"CLOUDHSM_PIN=alice:$(printf '\\377\\376{PASSWORD}') cloudhsm-cli key list")
+        self.assertIn("Fix: The role contains a carriage return", said)
+        self.assertIn("Fix: The password starts with a UTF-16 byte order mark", said)
+        self.assertNotIn(PASSWORD, said)
+
     def test_a_temporary_user_keeps_a_stray_character_and_gets_a_hint(self):
         done = self.fail_on_any("cloudhsm-cli key list", "--crypto-user", f"alice:{PASSWORD}\r")
         self.assertEqual(0, done.status)
