@@ -107,8 +107,8 @@ struct obstacles {
 	 * NULL.
 	 */
 	const char *explanation;
-	/* An escaped line of output with an error that the sandbox might have caused, or NULL. */
-	const char *denial;
+	/* The first lines of output with errors that the sandbox might have caused, escaped. */
+	struct drill_names denials;
 	/* True if the command couldn't create a file in a directory such as /tmp. */
 	bool needs_public_directory;
 	/* True if a rename or hard link failed because it crossed a mount point. */

@@ -235,6 +235,15 @@ class DirectoryTest(IsolationCase):
         self.assertEqual(os.listdir(self.user), [".local"])
 
     @unittest.skipIf(LANDLOCK_VERSION < 3, "it needs Landlock")
+    def test_denial_in_the_baseline_does_not_hide_a_blocked_write_in_a_trial(self):
+        self.env = {**self.env, "LANGUAGE": "de"}
+        script = f"""[ "$LANGUAGE" = C ]; echo 'find: lost+found: Permission denied'
+            carol || {{ cd {self.user}; echo >>errors.log; }}"""
+        for machine in one_of(self, WITHOUT_MOUNTS):
+            limit, = self.passes(machine, script)["limits"]
+            self.assertIn("errors.log: Permission denied", limit["reason"])
+
+    @unittest.skipIf(LANDLOCK_VERSION < 3, "it needs Landlock")
     def test_landlock_blocks_a_new_file_next_to_a_protected_directory_and_the_drill_explains_why(self):
         path = self.lab.dir + "/new"
         for machine in one_of(self, WITHOUT_MOUNTS):

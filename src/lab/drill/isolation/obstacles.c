@@ -18,6 +18,7 @@
 #define DELIMITERS "'\"`:"
 #define SEPARATORS DELIMITERS " \t,()[]"
 #define LINE_SHOWN 200
+#define DENIALS_MAX 100
 #define OUTPUT_SEARCHED (1L << 20) /* The number of bytes to search at each end of the output. */
 
 /*
@@ -33,15 +34,13 @@ static bool reports(const char *line, const char *message, const char *code)
 
 const char *obstacles_quote(struct pool *pool, const char *line)
 {
-	struct bytes text = BYTES_INIT;
 	size_t len = strcspn(line, "\n");
 	const bool is_cut = len > LINE_SHOWN;
 
 	for (len = is_cut ? LINE_SHOWN : len; is_cut && len > 0 && (line[len] & 0xc0) == 0x80;)
 		len--;
-	visible_append(&text, VISIBLE_LINE, line, len);
-	bytes_append_text(&text, is_cut ? "..." : "");
-	return pool_take(pool, &text);
+	line = obstacles_quote_path(pool, pool_copy(pool, line, len));
+	return is_cut ? pool_format(pool, "%s...", line) : line;
 }
 
 const char *obstacles_quote_path(struct pool *pool, const char *path)
@@ -292,8 +291,10 @@ struct obstacles obstacles_find(const struct setup *setup, size_t number)
 			explanation = explain_cross_device_copy(setup, line);
 		else if (isolation->landlock.ruleset >= 0)
 			explanation = explain_landlock_error(setup, number, line);
-		if (explanation == in_public_directory || (!found.denial && is_denial))
-			found.denial = obstacles_quote(setup->pool, line);
+		if (explanation == in_public_directory ||
+		    (is_denial && found.denials.count < DENIALS_MAX))
+			drill_names_add(
+			    setup->pool, &found.denials, obstacles_quote(setup->pool, line));
 		found.crosses_mounts = isolation->has_mounts && reports_cross_device(line);
 		if (explanation == in_public_directory)
 			found.needs_public_directory = true;
@@ -308,15 +309,20 @@ struct obstacles obstacles_find(const struct setup *setup, size_t number)
 const char *obstacles_describe(const struct setup *setup, size_t number)
 {
 	const struct obstacles found = obstacles_find(setup, number);
-	const bool is_ambiguous = !setup->isolation->has_mounts && !found.needs_public_directory;
+	struct drill_names usual = {.count = 0};
 
-	/* "Permission denied" has many causes, so it counts only if the first run lacked it. */
-	if (found.explanation || !found.denial || (is_ambiguous && obstacles_find(setup, 0).denial))
-		return found.explanation;
-	return pool_format(setup->pool,
-	    "The drill might have blocked a write, because the command printed \"%s\". Keep the "
-	    "file in $TMPDIR, or use a relative path without leaving the working directory.",
-	    found.denial);
+	/* "Permission denied" has many causes, so a line counts only if the first run lacked it. */
+	if (!setup->isolation->has_mounts && !found.needs_public_directory)
+		usual = obstacles_find(setup, 0).denials;
+	for (size_t i = 0; !found.explanation && i < found.denials.count; i++) {
+		if (!text_is_among(found.denials.items[i], usual.items, usual.count))
+			return pool_format(setup->pool,
+			    "The drill might have blocked a write, because the command printed "
+			    "\"%s\". Keep the file in $TMPDIR, or use a relative path without "
+			    "leaving the working directory.",
+			    found.denials.items[i]);
+	}
+	return found.explanation;
 }
 
 const char *obstacles_suggest(const struct setup *setup)

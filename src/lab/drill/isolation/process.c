@@ -42,10 +42,10 @@ static bool set_environment(const struct setup *setup, size_t number, const char
 	char text[PATH_MAX];
 	/*
 	 * Disable retries in the AWS SDKs, so that the tested command has to handle each injected
-	 * fault itself.
+	 * fault itself. Disable translations, because obstacles_find() reads only English messages.
 	 */
 	bool is_set = setenv("AWS_MAX_ATTEMPTS", "1", 1) == 0 && unsetenv("OLDPWD") == 0 &&
-		      unsetenv(GUESS_VARIABLE) == 0;
+		      unsetenv(GUESS_VARIABLE) == 0 && setenv("LANGUAGE", "C", 1) == 0;
 
 	for (size_t i = 0; is_set && i < ARRAY_LENGTH(paths); i++)
 		is_set = setenv(paths[i][0], trial_path(setup, number, paths[i][1], text), 1) == 0;
