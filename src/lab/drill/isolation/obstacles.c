@@ -311,10 +311,12 @@ const char *obstacles_describe(const struct setup *setup, size_t number)
 	const struct obstacles found = obstacles_find(setup, number);
 	struct drill_names usual = {.count = 0};
 
+	if (found.explanation || found.denials.count == 0)
+		return found.explanation;
 	/* "Permission denied" has many causes, so a line counts only if the first run lacked it. */
 	if (!setup->isolation->has_mounts && !found.needs_public_directory)
 		usual = obstacles_find(setup, 0).denials;
-	for (size_t i = 0; !found.explanation && i < found.denials.count; i++) {
+	for (size_t i = 0; i < found.denials.count; i++) {
 		if (!text_is_among(found.denials.items[i], usual.items, usual.count))
 			return pool_format(setup->pool,
 			    "The drill might have blocked a write, because the command printed "
@@ -322,7 +324,7 @@ const char *obstacles_describe(const struct setup *setup, size_t number)
 			    "leaving the working directory.",
 			    found.denials.items[i]);
 	}
-	return found.explanation;
+	return NULL;
 }
 
 const char *obstacles_suggest(const struct setup *setup)
