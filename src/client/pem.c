@@ -132,7 +132,10 @@ bool pem_append_der_conversion(const char *path, struct bytes *command)
 
 	quoted_append_word(&word, path);
 	name = bytes_text(&word);
-	/* The output file isn't the last word, because a message can end with a period. */
+	/*
+	 * A message can put a period after this command. The output file therefore isn't the last
+	 * argument, because a user who copied the period too would write to the wrong file.
+	 */
 	if (is_der)
 		bytes_append_format(command,
 		    "cp -- %s %s.der && openssl x509 -in %s.der -out %s -inform DER", name, name,
