@@ -22,10 +22,11 @@ MARKUP = re.compile(r"<!--.*?-->|</?a\b[^>]*>", re.DOTALL)
 MAN_PAGE = re.compile(r"\b((?:localhsm|cloudhsm-cli|configure-cli)[a-z0-9-]*)\(([157])\)")
 MAN_COMMAND = re.compile(r"`man (cloudhsm-cli[a-z0-9-]*)`")
 MAN_LINK = re.compile(r"\[[^\[\]]*\]\((?:docs/)?man/[^)\s]+\)")
-# The lines and columns of the README's first screen. The picture fills the rest of that screen.
+# The lines and columns of the README's first screen. Comments and fences don't count, because readers don't see them.
 SCREEN = 20, 80
-# The first screen must name cloudhsm-cli, show a session, and have the commands that run the demo and the tests.
-START = ("`cloudhsm-cli`", "(docs/session.png)", "sh scripts/demo", "sh scripts/test")
+# The first screen must have these in this order: cloudhsm-cli, a block for each first command, and a picture.
+START = ("`cloudhsm-cli`", "```sh\nsh scripts/package --install\n```", "```sh\nsh scripts/demo\n```",
+         "```sh\nsh scripts/test\n```", "(docs/session.png)")
 
 
 def anchors(page):
@@ -78,14 +79,19 @@ def mention_faults(page):
 
 
 def screen_faults():
-    lines, columns = SCREEN
-    screen = markdown.read("README.md").split("\n")[:lines]
+    height, columns = SCREEN
+    lines = markdown.read("README.md").split("\n")
+    visible = [number for number, line in enumerate(lines, 1) if not line.startswith(("<!--", "```"))]
+    screen = lines[:visible[height - 1]]
     for number, line in enumerate(screen, 1):
         if len(line) > columns:
             yield f"README.md:{number}: the first screen is {columns} columns wide"
+    rest = "\n".join(screen)
     for words in START:
-        if words not in "\n".join(screen):
-            yield f"README.md: '{words}' is not on the first screen"
+        if words in rest:
+            rest = rest.partition(words)[2]
+        else:
+            yield f"README.md: {words!r} is not in its place on the first screen"
 
 
 def example_faults():

@@ -16,7 +16,7 @@ import markdown
 import run
 
 README = "README.md"
-BLOCKS_NOT_RUN = 1
+BLOCKS_NOT_RUN = 3
 EARLIER_SESSION = """(
 localhsm set password-cost fast
 localhsm up --hsm-type hsm1.medium --hsms 1 --admin-password Earlier-1
