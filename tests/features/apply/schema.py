@@ -5,6 +5,7 @@ judges the same documents. What a schema cannot say is refused by the command al
 import copy
 import json
 import os
+import re
 
 from jsonschema import Draft202012Validator
 
@@ -13,6 +14,7 @@ from lab import LabTest
 from recipes import DECLARED, DECLARED_KMS, DECLARED_NETWORK, DECLARED_QUORUM
 
 SCHEMA = os.path.join(os.path.dirname(DECLARED), "estate.schema.json")
+MANUAL = os.path.join(os.path.dirname(DECLARED), os.pardir, "docs/man/localhsm-estate.5.md")
 GONE = object()
 
 # A member of the example by its place, what it becomes, and the place that the refusal names.
@@ -233,6 +235,16 @@ def edited(document, place, value):
     return document
 
 
+def field_names(schema):
+    """Yields the name of every field that a part of the schema declares, at any depth."""
+    if isinstance(schema, dict):
+        yield from schema.get("properties", ())
+        schema = list(schema.values())
+    if isinstance(schema, list):
+        for part in schema:
+            yield from field_names(part)
+
+
 class DeclaredTest(LabTest):
     @classmethod
     def setUpClass(cls):
@@ -256,6 +268,13 @@ class DeclaredTest(LabTest):
             return said
         self.assertTrue(said.startswith("line 1"), said)
         return said[len("line 1, "):]
+
+    def test_man_page_names_every_field(self):
+        with open(MANUAL, encoding="utf-8") as file:
+            named = {name for span in re.findall(r"`([^`\n]+)`", file.read()) for name in span.split(".")}
+        fields = set(field_names(self.validator.schema))
+        self.assertIn("use-key-quorum-value", fields)
+        self.assertEqual(fields - named, set())
 
     def test_what_the_schema_refuses_the_command_refuses(self):
         estate = self.lab.estate("none")
