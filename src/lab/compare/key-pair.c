@@ -123,7 +123,7 @@ static int check_deletion(const struct merged_pair *pair, const struct key_objec
 
 /*
  * Records that 'owner' has a key that will remain on the destination cluster. The comparison must
- * not suggest deleting that user, because that would also delete the key.
+ * not suggest deleting that user, because a user who owns keys can't be deleted.
  */
 static void record_remaining_owner(struct compare *compare, const char *owner)
 {

@@ -88,8 +88,9 @@ static void compare_enforcement(struct compare *compare)
 	    .source = mtls_level_name(source),
 	    .destination = mtls_level_name(destination),
 	    .reason = "Enforcing mutual TLS locks out every client that has no trusted "
-		      "certificate. Before you run 'cluster mtls set-enforcement', make sure that "
-		      "every client has a certificate from a trusted CA",
+		      "certificate. To change the setting, first give every client, including your "
+		      "own, a certificate that the cluster trusts. Then log in as the user named "
+		      "'admin', and run 'cluster mtls set-enforcement'",
 	};
 
 	/*

@@ -207,7 +207,10 @@ static void step_to_role(const struct user_pair *pair, bool has_keys, struct use
 		take(step, FIX_USER_DELETE, ALL_KINDS);
 	else
 		step->reason =
-		    "To change a user's role, you must delete and re-create the user. That isn't safe, because this user has access to keys on the destination. Deleting the user would also delete the user's own keys and revoke the user's access to shared keys";
+		    "To change a user's role, you must delete and re-create the user, but this "
+		    "user has access to keys on the destination. Deleting the user revokes the "
+		    "user's access to shared keys, and fails if the user owns keys. If you no "
+		    "longer need the user's own keys, log in as that user and delete them first";
 }
 
 /* What user change-password makes of the registration; a second factor takes it away. */
@@ -315,8 +318,9 @@ static void step_to_surplus(const struct user_pair *pair, struct user_step *step
 	const struct compare *compare = pair->compare;
 
 	if (text_is_among(pair->name, compare->keepers, compare->n_keepers))
-		step->reason = "Deleting this user would also delete the user's keys, and "
-			       "some of those keys are still needed on the destination";
+		step->reason = "You can't delete a user who owns keys, and the suggested commands "
+			       "leave some of this user's keys on the destination. If you no "
+			       "longer need those keys, log in as that user and delete them first";
 	else
 		take(step, FIX_USER_DELETE, ALL_KINDS);
 }

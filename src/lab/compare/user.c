@@ -16,10 +16,19 @@ static const char *reason_of(const struct user_repair *repair, enum difference_k
 		return "First run the commands that are suggested for this user. Then compare the clusters again";
 	switch ((int)kind) {
 	case DIFFERENCE_PASSWORD:
-		return "The stored password hashes differ, which is harmless if the user has the same password on both clusters. To make the hashes match, you would have to delete the user and then run 'user replicate'. However, deleting this user could destroy keys or lock you out of the cluster";
+		return "The stored password hashes differ, which is harmless if the user has the "
+		       "same password on both clusters. To make the hashes match, you would have "
+		       "to delete the user and then run 'user replicate'. However, you can't "
+		       "delete a user who owns keys. Deleting a user also revokes the user's "
+		       "access to shared keys, and could lock you out of the cluster";
 	case DIFFERENCE_MFA:
+		return "Only the user can register a signing key. To remove the user's MFA key, an "
+		       "admin must set a new password with 'user change-password' and specify "
+		       "'--deregister-mfa true'. Doing so also removes any quorum registration";
 	case DIFFERENCE_QUORUM:
-		return "Only the user can register a signing key. The only way for an admin to remove a user's signing key is to change the user's password";
+		return "Only the user can register a signing key. To remove the user's signing "
+		       "key, an admin must set a new password with 'user change-password' and "
+		       "specify '--deregister-quorum true'";
 	default:
 		return "The destination's HSMs have different signing keys for this user. Have the "
 		       "user register a signing key again";

@@ -68,8 +68,9 @@ static size_t decide_existing(
 	if (there->row.role != user->row.role)
 		return plan_decide(planner, ROUTE_UNDECIDED, NULL,
 		    "The destination has a user with the same name but a different role. Resolve "
-		    "the conflict on the destination, or exclude the user with --leave-user. Be "
-		    "aware that deleting a crypto user also deletes that user's keys.");
+		    "the conflict on the destination, or exclude the user with --leave-user. You "
+		    "can't delete a user who owns keys. If you no longer need those keys, log in "
+		    "as that user and delete them first.");
 	if (planner->plan->kind == DESTINATION_CLONE && partition_user_equal(&ours, &theirs))
 		return plan_decide(planner, ROUTE_RESTORE, NULL, "The clone already has the user.");
 	return plan_decide(planner, ROUTE_EXISTS, NULL,

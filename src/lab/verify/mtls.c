@@ -36,8 +36,10 @@ static void compare_enforcement(struct verification *verification)
 	if (from == MTLS_CLUSTER && to == MTLS_NONE)
 		(is_clone(&verification->plan) ? verify_fail : verify_warn)(verification,
 		    TOPIC_MTLS,
-		    "The source enforces mutual TLS, but the destination doesn't. Run 'cluster "
-		    "mtls set-enforcement --level cluster' on the destination.");
+		    "The source enforces mutual TLS, but the destination doesn't. Give every "
+		    "client, including your own, a certificate that the destination trusts. Then "
+		    "log in to the destination as the user named 'admin', and run 'cluster mtls "
+		    "set-enforcement --level cluster'.");
 	else if (from == MTLS_NONE && to == MTLS_CLUSTER)
 		verify_warn(verification, TOPIC_MTLS,
 		    "The destination is stricter than the source: it enforces mutual TLS. Before "

@@ -191,8 +191,8 @@ static void report_extra_access(
 		    user->name,
 		    user->role == ROLE_ADMIN
 			? ""
-			: " Deleting a crypto user also deletes the user's "
-			  "keys, so first make sure that you don't need them.");
+			: " That command fails if the user owns keys. If you no longer need those "
+			  "keys, log in as that user and delete them first.");
 	else if (planned && has_role(user, planned->role))
 		verify_warn(verification, TOPIC_USERS,
 		    "User %s was deleted from the source, but still exists on the destination. "

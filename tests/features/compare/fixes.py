@@ -188,6 +188,30 @@ class FixingTest(LabTest):
         left = self.fix()["differences"]
         self.assertEqual([("password", "alice")], [(each["kind"], each["name"]) for each in left])
 
+    def test_user_who_owns_keys_can_be_deleted_after_the_keys(self):
+        self.must(self.source, "admin", self.drop("gus"), self.make("gus", "admin"), self.drop("hal"))
+        for name in "gus", "hal":
+            self.must(self.destination, name, f"{GENERATE} {name}")
+        found = self.estate.lab_command("compare", self.source, self.destination).data["differences"]
+        users = [each for each in found if each["kind"] in ("user", "role")]
+        self.assertCountEqual([each["name"] for each in users], ["gus", "hal"])
+        for user in users:
+            self.assertIn("log in as that user and delete them first", user["reason"])
+            self.assertRefused(self.estate.cli(*self.drop(user["name"]).split(), "--cluster-id", self.destination,
+                                               as_user=lab.ADMIN), "User owns keys")
+            self.must(self.destination, user["name"], f"key delete --filter attr.label={user['name']}")
+        self.assertTrue(self.fix()["equal"])
+
+    def test_advice_removes_a_signing_key_or_an_mfa_key(self):
+        for kind in "quorum", "mfa":
+            with Registering(self.estate, self.source) as users:
+                getattr(users, kind)("alice", "crypto-user")
+            reason, = (each["reason"] for each in self.compare()["differences"] if each["kind"] == kind)
+            command, option = re.findall(r"\B'(.*?)'\B", reason)
+            self.must(self.source, "admin",
+                      f"{command} --username alice --role crypto-user --password {PASSWORD} {option}")
+            self.assertEqual([each["kind"] for each in self.compare()["differences"]], ["password"])
+
 
 class ClientEntryTest(LabTest):
     def test_client_options_apply_to_an_entry_without_a_cluster_id(self):

@@ -227,6 +227,10 @@ class Routes(PlanCase):
         self.assertNotIn("set-enforcement", said(self.plan(estate, "--to", "cluster"), "cut-over"))
         self.assertRegex(said(self.plan(estate, "--to", "cluster", "--unrelated"), "cut-over"),
                          "register-trust-anchor.*set-enforcement")
+        estate.shell(f"configure-cli remove-cluster --cluster-id {clone} && configure-cli add-cluster --cluster-id "
+                     f"{clone} --client-cert-hsm-tls-file ssl-client.pem --client-key-hsm-tls-file ssl-client.key")
+        estate.ask(*re.search("'(cluster mtls .*?)'", cutover)[1].split(), "--cluster-id", clone, as_user=ADMIN)
+        self.assertNotIn("set-enforcement", said(self.plan(estate, "--destination-cluster-id", clone), "cut-over"))
 
     def test_a_trust_anchor_that_was_replaced_after_cloning_must_be_registered(self):
         estate = self.lab.estate("mtls")
@@ -367,6 +371,19 @@ class Obstacles(PlanCase):
         self.assertIn('class="verdict warning"', self.run_plan(estate, *words, "--output", "html").stdout)
         self.assertEqual(self.plan(estate, *words, "--leave-user", "frank")["verdict"]["summary"],
                          "1 of 1 key can be migrated.")
+
+    def test_role_conflict_is_resolved_by_deleting_the_keys_and_then_the_user(self):
+        estate = self.twin([], [lists.user("bob", "admin")])
+        other = estate.up("other")["cluster-id"]
+        estate.make_users("bob", cluster=other)
+        estate.ask(*"key generate-symmetric aes --label own --key-length-bytes 16 --cluster-id".split(), other,
+                   as_user=lab.BOB)
+        bob, = (user for user in self.run_plan(estate, "--destination-cluster-id", other).data["users"]
+                if user["route"] == "undecided")
+        self.assertIn("log in as that user and delete them first", bob["reason"])
+        estate.ask("key", "delete", "--filter", "attr.label=own", "--cluster-id", other, as_user=lab.BOB)
+        estate.ask("user", "delete", "--username", "bob", "--role", "crypto-user", "--cluster-id", other, as_user=ADMIN)
+        self.assertEqual(user_routes(self.plan(estate, "--destination-cluster-id", other))["bob"], "create")
 
     def test_capacity_check_counts_the_temporary_wrapping_keys(self):
         estate = self.twin([lists.key(f"0x{number + 1:016x}", "k") for number in range(3300)], hsm_type="hsm2m.medium")

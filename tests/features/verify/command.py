@@ -6,6 +6,7 @@ import copy
 import csv
 import io
 import os
+import re
 import resource
 import shutil
 
@@ -929,6 +930,45 @@ class VerifyTest(LabTest):
             return sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2]) - before
 
         self.assertLess(seconds(3200), 30 * seconds(400))
+
+
+class AdviceTest(LabTest):
+    def test_advice_repairs_a_clone_of_an_older_backup(self):
+        """After the backup, the source deletes a user and the user's key, and starts to enforce mutual TLS."""
+        estate = self.lab.estate("mtls")
+        source = estate.clusters["source"]
+
+        def ask(cluster, user, line):
+            estate.ask(*line.split(), "--cluster-id", cluster, as_user=user)
+
+        def delete_bob(cluster):
+            ask(cluster, lab.BOB, "key delete --filter attr.label=own")
+            ask(cluster, lab.ADMIN, "user delete --username bob --role crypto-user")
+
+        def failures():
+            for cluster in source, clone:
+                estate.run("sh", "book/collect", "--cluster-id", cluster, "--credentials", "people", "book/lists",
+                           env={"XDG_STATE_HOME": estate.path("state")})
+            data = estate.run("localhsm", "verify", "--plan", "book/plan.json", "--lists", "book/lists").data
+            return {each["topic"]: each["text"] for each in data["findings"] if each["fails"]}
+
+        ask(source, lab.BOB, "key generate-symmetric aes --label own --key-length-bytes 16")
+        clone = estate.lab_command("up", "--clone-of", source).data["cluster-id"]
+        estate.lab_command("plan", "--source-cluster-id", source, "--destination-cluster-id", clone,
+                           "--runbook", "book")
+        estate.write("book/clone-rehearsal.txt", f"{clone}\nadmin\nalice\nbob\n")
+        estate.write("people", f"admin admin:{PASSWORD}\ncrypto-user alice:{PASSWORD}\n")
+        delete_bob(source)
+        ask(source, lab.ADMIN, "cluster mtls set-enforcement --level cluster")
+        found = failures()
+        self.assertIn("log in as that user and delete them first", found["users"])
+        delete_bob(clone)
+        self.assertIn("including your own, a certificate", found["mtls"])
+        estate.shell(f"configure-cli remove-cluster --cluster-id {clone} && configure-cli add-cluster --cluster-id "
+                     f"{clone} --client-cert-hsm-tls-file ssl-client.pem --client-key-hsm-tls-file ssl-client.key")
+        ask(clone, lab.ADMIN, re.search("run '(.*?)'", found["mtls"])[1])
+        self.assertEqual(failures(), {})
+        self.assertEqual(estate.lab_command("compare", source, clone).data["differences"], [])
 
 
 if __name__ == "__main__":

@@ -142,8 +142,9 @@ static void note_enforcement(struct planner *planner)
 
 	if (from->mtls_level != MTLS_NONE && !is_enforced)
 		plan_note(planner, NOTE_CUTOVER,
-		    "Confirm that your clients can connect to the destination with their client "
-		    "certificates. Then enforce mutual TLS with 'cluster mtls set-enforcement'.");
+		    "Confirm that every client, including your own, connects to the destination "
+		    "with a client certificate. Then log in as the user named 'admin', and enforce "
+		    "mutual TLS with 'cluster mtls set-enforcement --level cluster'.");
 	else if (from->mtls_level == MTLS_NONE && is_enforced)
 		plan_note(planner, NOTE_CUTOVER,
 		    "Make sure that every client has a client certificate that the destination "

@@ -690,7 +690,7 @@ START_TEST(last_copies_are_only_deleted_when_that_is_asked_for)
 	expect_count(3);
 	expect_reason(0, "would destroy the last copy");
 	expect_reason(1, "would destroy the last copy");
-	expect_reason(2, "still needed on the destination");
+	expect_reason(2, "can't delete a user who owns keys");
 	compare();
 	expect(0, DIFFERENCE_KEY, KEY_1, "absent", "present", FIX_KEY_DELETE);
 	expect(1, DIFFERENCE_MATERIAL, KEY_2, "not shown", "not shown", FIX_KEY_DELETE);
