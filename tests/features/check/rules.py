@@ -871,10 +871,14 @@ class Rules(Case):
         self.on("three")
         self.quiet("no-mtls-quorum")
         self.do("admin", SET_QUORUM.format("user", 2))
-        self.finds("no-mtls-quorum", "advice", says="'cluster' service")
+        self.approved("admin", "user delete --username officer2 --role admin", "user", "admin officer1")
+        finding = self.finds("no-mtls-quorum", "advice", says="at least 3 admins")
         self.listed("no-mtls-quorum")
-        self.do("admin", SET_QUORUM.format("cluster", 2))
+        self.approved("admin", create("officer2"), "user", "admin officer1")
+        self.register("officer2")
+        self.do("admin", re.search("run '(.*?)'", finding["message"])[1])
         self.quiet("no-mtls-quorum")
+        self.quiet("quorum-no-spare")
 
     def test_admin_mfa(self):
         self.on("three")
@@ -910,6 +914,16 @@ class Rules(Case):
                     "key-management", "alice bob", "--filter attr.label=trio")
         self.do("alice", f"{AES} fixed --attributes modifiable=false")
         self.assertNotIn("command", self.finds("extractable-key", "advice", "fixed"))
+
+    def test_trusted_key_stays_exportable_with_another_trusted_key(self):
+        self.on("hsm2m")
+        self.do("alice", f"{AES} kek --attributes wrap=true decrypt=false")
+        self.do("admin", trust("kek"))
+        self.waits("extractable-key", "advice", "kek", says="another trusted AES wrapping key")
+        self.make_trusted_key()
+        self.do("alice", "key set-attribute --filter attr.label=kek --name wrap-with-trusted --value true",
+                "key wrap aes-pkcs5-pad --payload-filter attr.label=kek --wrapping-filter attr.label=trusted")
+        self.quiet("extractable-key")
 
     def test_no_repair_prevents_wrapping_with_an_existing_key(self):
         self.on("hsm2m")
@@ -1128,6 +1142,13 @@ class Rules(Case):
         self.repair(self.finds("key-store-broken", "critical", says="error code is USER_LOCKED_OUT"))
         self.assertTrue(self.kms_works())
 
+    def move_key_store(self, store, cluster):
+        """Follows the advice for moving a key store to a cluster that was created from a backup."""
+        self.localhsm(f"kms disconnect-{store}")
+        self.estate.ask(*new_password("kmsuser").split(), "--cluster-id", cluster, as_user=lab.ADMIN)
+        self.localhsm(f"kms update-{store} --cloud-hsm-cluster-id {cluster} --key-store-password {PASSWORD}")
+        self.localhsm(f"kms connect-{store}")
+
     def test_key_store_orphaned(self):
         self.on("hsm2m")
         store = self.make_key_store()
@@ -1153,8 +1174,7 @@ class Rules(Case):
         report = check(self.estate, "--lists", "part")
         self.assertEqual((report["counts"]["critical"], "key-store-orphaned" in unchecked(report)), (0, True))
 
-        for step in "disconnect-{}", f"update-{{}} --cloud-hsm-cluster-id {clone}", "connect-{}":
-            self.localhsm("kms " + step.format(f"custom-key-store --custom-key-store-id {store}"))
+        self.move_key_store(f"custom-key-store --custom-key-store-id {store}", clone)
         self.quiet("key-store-orphaned")
         self.assertTrue(self.kms_works())
 
@@ -1162,6 +1182,7 @@ class Rules(Case):
         self.on("hsm2m")
         store = f"custom-key-store --custom-key-store-id {self.make_key_store()}"
         self.quiet("kms-key")
+        backup = self.estate.newest_backup()
         self.localhsm(f"kms disconnect-{store}")
         self.do("admin", new_password("kmsuser"))
         self.localhsm(f"fault set --hsm-id {hsms(self.estate)[1]} --kind lost-write")
@@ -1170,6 +1191,14 @@ class Rules(Case):
         self.waits("inconsistent-key", "warning", says="depends on this key")
         self.localhsm(f"cloudhsmv2 delete-hsm --cluster-id {self.cluster} --hsm-id {hsms(self.estate)[1]}")
         self.waits("kms-key", "critical", says="no longer exists")
+
+        # After this connection, KMS no longer knows the password that kmsuser has in the backup.
+        self.localhsm(f"kms update-{store} --key-store-password {PASSWORD}")
+        self.localhsm(f"kms connect-{store}")
+        self.waits("kms-key", "critical", says="Disconnect the key store")
+        self.move_key_store(store, self.estate.up("clone", "--source-backup-id", backup)["cluster-id"])
+        self.quiet("kms-key")
+        self.assertTrue(self.kms_works())
 
     # The following tests cover the rules about damaged, outdated, and missing inventory files.
 

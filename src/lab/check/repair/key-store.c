@@ -23,6 +23,11 @@ bool check_is_kms_user(const struct inventory *cluster, const char *username)
 	return cluster->n_key_stores > 0 && strcmp(username, KMS_USER) == 0;
 }
 
+static bool is_disconnected(const struct checker *checker)
+{
+	return strcmp(checker->cluster->key_stores->state, "DISCONNECTED") == 0;
+}
+
 static void step_password(struct checker *checker, const char *command)
 {
 	step_cli(checker, "user", command, "--username", KMS_USER, "--role",
@@ -38,10 +43,9 @@ static void step_password(struct checker *checker, const char *command)
 static void write_steps(struct checker *checker, const struct inventory_user *user, bool connects)
 {
 	const struct listed_key_store *store = checker->cluster->key_stores;
-	const bool is_disconnected = strcmp(store->state, "DISCONNECTED") == 0;
 
 	/* Verify that an admin can log in before disconnecting the key store. */
-	if (!is_disconnected) {
+	if (!is_disconnected(checker)) {
 		step_cli(checker, "quorum", "token-sign", "list");
 		bytes_append_text(steps_next(&checker->command), " " NEEDS_ADMIN);
 	}
@@ -50,14 +54,14 @@ static void write_steps(struct checker *checker, const struct inventory_user *us
 	    &checker->command, checker->command.len > 0 ? " " MAKE_PASSWORD : MAKE_PASSWORD);
 	if (!user || user->spread.missing_on != 0)
 		step_password(checker, "create");
-	if (!is_disconnected)
+	if (!is_disconnected(checker))
 		step_api(checker, "kms", "disconnect-custom-key-store", "--custom-key-store-id",
 		    store->id);
 	step_password(checker, "change-password");
 	step_api(checker, "kms", "update-custom-key-store", "--custom-key-store-id", store->id);
 	quoted_append_words(&checker->command, "--key-store-password");
 	bytes_append_text(&checker->command, PASSWORD);
-	if (!is_disconnected || connects)
+	if (!is_disconnected(checker) || connects)
 		step_api(
 		    checker, "kms", "connect-custom-key-store", "--custom-key-store-id", store->id);
 }
@@ -104,9 +108,17 @@ void repair_kms_login(struct checker *checker, bool connects)
 		advise(checker, "%s " BY_HAND, blocker);
 		return;
 	}
-	advise(checker,
-	    "Set a new password for kmsuser, and pass it to 'kms update-custom-key-store'. The "
-	    "keys in the key store are unavailable during the repair.");
+	if (is_disconnected(checker))
+		advise(checker, connects
+				    ? "Before you reconnect it, set a new password for kmsuser, "
+				      "and pass the password to 'kms update-custom-key-store'."
+				    : "Set a new password for kmsuser, and pass it to 'kms "
+				      "update-custom-key-store'.");
+	else
+		advise(checker,
+		    "Disconnect the key store, and set a new password for kmsuser. Then pass the "
+		    "password to 'kms update-custom-key-store', and reconnect the key store. The "
+		    "keys in the key store are unavailable during the repair.");
 	if (checker->cluster->is_from_lists)
 		advise(checker, " If a step fails because the key store is still disconnecting, "
 				"wait until it is disconnected. Then collect a new inventory, and "

@@ -220,6 +220,16 @@ void rule_key_store_broken(struct checker *checker)
 		report_failure(checker, store);
 }
 
+/*
+ * KMS changes the password for kmsuser after it connects, so a backup might have a password that
+ * KMS no longer knows.
+ */
+#define HOW_TO_MOVE_STORE                                                                          \
+	" The new cluster needs HSMs in two Availability Zones. Disconnect the key store if it "   \
+	"isn't already disconnected, and set a new password for kmsuser on the new cluster. Then " \
+	"pass that password and the new cluster's ID to 'kms update-custom-key-store', and "       \
+	"reconnect the key store."
+
 void rule_key_store_orphaned(struct checker *checker)
 {
 	if (!checker->orphaned_store)
@@ -230,9 +240,7 @@ void rule_key_store_orphaned(struct checker *checker)
 	    "are therefore unusable.",
 	    checker->cluster->cluster_id);
 	advise(checker, "If you haven't already, create a new cluster from a backup of the deleted "
-			"cluster. Do this soon, because backups expire. Then disconnect the key "
-			"store, and associate it with the new cluster by using 'kms "
-			"update-custom-key-store'. Finally, reconnect the key store.");
+			"cluster. Do this soon, because backups expire." HOW_TO_MOVE_STORE);
 }
 
 /* KMS keys */
@@ -259,8 +267,8 @@ static void examine_kms_key(
 		    "data that was encrypted with this KMS key.",
 		    reference);
 		advise(checker, "Create a cluster from a backup that still contains the missing "
-				"key. Then associate the key store with the new cluster by using "
-				"'kms update-custom-key-store'.");
+				"key. Keep the old cluster, because the backup lacks any keys that "
+				"were created later." HOW_TO_MOVE_STORE);
 	} else if (!(spread->held_by & reached)) {
 		say(checker,
 		    "HSM key %s, which backs this KMS key, exists only on HSMs that KMS can't "

@@ -75,9 +75,11 @@ void rule_no_mtls_quorum(struct checker *checker)
 	finding_begin(checker, NULL);
 	say(checker, "A single admin can change the mutual TLS settings, because no quorum is "
 		     "configured for the 'cluster' service.");
-	advise(checker, "Set a quorum value for the 'cluster' service with 'quorum token-sign "
-			"set-quorum-value'. Choose a value that is lower than the number of admins "
-			"who have registered a signing key.");
+	advise(checker,
+	    "Make sure that at least %d admins have registered a signing key, so that losing one "
+	    "admin doesn't cause a lockout. Then run 'quorum token-sign set-quorum-value --service "
+	    "cluster --value %d'.",
+	    QUORUM_MIN + 1, QUORUM_MIN);
 }
 
 void rule_admin_mfa(struct checker *checker)
@@ -313,7 +315,11 @@ static bool keeps_exports_working(struct checker *checker, const struct key_reco
 		    " No repair command is shown, because setting 'wrap-with-trusted' could break "
 		    "exports that use wrapping key %s.",
 		    checker_key_name(checker, keys.untrusted));
-	else if (!keys.trusted || keys.trusted == key)
+	else if (keys.trusted == key || (!keys.trusted && is_trusted(checker, key)))
+		advise(checker, " No repair command is shown, because this key is itself trusted. "
+				"If you need to export it, first make sure that its owner has "
+				"another trusted AES wrapping key.");
+	else if (!keys.trusted)
 		advise(checker, " No repair command is shown, because the key's owner doesn't have "
 				"a trusted AES wrapping key. Setting 'wrap-with-trusted' to true "
 				"now would prevent the owner from exporting the key.");
