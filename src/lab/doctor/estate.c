@@ -1,6 +1,7 @@
 /* Checks that the current user can find, open, and write to the estate. */
 #include "base/closed-parent.h"
 #include "lab/doctor/checks.h"
+#include "localhsm/config-hints.h"
 #include "localhsm/config.h"
 #include "localhsm/fault.h"
 #include "localhsm/key-files.h"
@@ -31,15 +32,19 @@ static void repair_by_copy(struct doctor *doctor)
 	    doctor, " \"$copy\" && chmod -R u+w,go= \"$copy\" && export LOCALHSM_HOME=\"$copy\"");
 }
 
-static void repair_by_membership(struct doctor *doctor, gid_t group)
+/* Appends a sentence, which has no final period, to the message of the most recent finding. */
+static void add_sentence(struct doctor *doctor, const char *sentence)
 {
 	if (doctor->n_findings > 0) {
 		struct doctor_finding *finding = &doctor->findings[doctor->n_findings - 1];
 
-		finding->message = pool_format(&doctor->pool,
-		    "%s. Join its group with the suggested command, and then log in again",
-		    finding->message);
+		finding->message = pool_format(&doctor->pool, "%s. %s", finding->message, sentence);
 	}
+}
+
+static void repair_by_membership(struct doctor *doctor, gid_t group)
+{
+	add_sentence(doctor, "Join its group with the suggested command, and then log in again");
 	bytes_append_format(
 	    doctor_command(doctor), "sudo usermod -a -G %u \"$(id -un)\"", (unsigned)group);
 }
@@ -166,7 +171,8 @@ static bool check_permissions(struct doctor *doctor, bool is_shared)
 /*
  * Adds repair steps that create a new estate with 'localhsm up'. If the client configuration is in
  * a custom location, 'localhsm up' doesn't remove the old clusters from it. In that case, we first
- * add steps that remove them.
+ * add steps that remove them. We also add a caution, because the configuration might be in working
+ * order, and only LOCALHSM_HOME might be wrong.
  */
 static void repair_by_new_estate(struct doctor *doctor)
 {
@@ -176,6 +182,13 @@ static void repair_by_new_estate(struct doctor *doctor)
 
 	if (!doctor->host->is_own_client && !doctor->host->is_aws_client &&
 	    config_load(home->client, &config, &ignored) == 0) {
+		if (!config_is_template(config)) {
+			add_sentence(
+			    doctor, pool_format(&doctor->pool,
+					"The suggested command replaces the clusters in %s",
+					config_path(config)));
+			add_sentence(doctor, CONFIG_OTHER_ESTATE_HINT);
+		}
 		for (size_t i = 0; i < config_cluster_count(config); i++) {
 			if (config_cluster_id(config, i)[0] == '\0')
 				continue;

@@ -87,6 +87,18 @@ static void repair_config(struct doctor *doctor, const char *path)
 		doctor_step(doctor, "sudoedit", path);
 }
 
+/* Returns the line of an OpenSSL configuration file that sets the path of our module in 'dir'. */
+static const char *module_line(struct doctor *doctor, enum openssl_kind kind, const char *dir)
+{
+	struct bytes line = BYTES_INIT;
+
+	bytes_append_format(&line, "%s = ", kinds[kind].setting);
+	for (const char *at = dir; *at != '\0'; at++)
+		bytes_append_format(&line, "%s%c", strchr("\\$#\"'", *at) ? "\\" : "", *at);
+	bytes_append_text(&line, "/" OUR_MODULE ".so");
+	return pool_take(&doctor->pool, &line);
+}
+
 /*
  * Adds a repair step that appends the provider's path to the OpenSSL configuration file. Appending
  * works because OpenSSL allows a section to appear twice, and uses the last value of each setting.
@@ -95,14 +107,8 @@ static void repair_config(struct doctor *doctor, const char *path)
 static void repair_provider(
     struct doctor *doctor, const char *path, const char *section, const char *dir)
 {
-	struct bytes line = BYTES_INIT;
-
-	bytes_append_text(&line, "module = ");
-	for (const char *at = dir; *at != '\0'; at++)
-		bytes_append_format(&line, "%s%c", strchr("\\$#\"'", *at) ? "\\" : "", *at);
-	bytes_append_text(&line, "/" OUR_MODULE ".so");
 	doctor_step(doctor, "printf", "%s\\n", "", pool_format(&doctor->pool, "[%s]", section),
-	    pool_take(&doctor->pool, &line));
+	    module_line(doctor, OPENSSL_KIND_PROVIDER, dir));
 	doctor_append(doctor, " >>");
 	doctor_words(doctor, path);
 }
@@ -212,9 +218,9 @@ static void check_directory(const struct config_reading *reading, enum openssl_k
 		    reading->path, kind->noun);
 	} else if (find_installed(doctor, id, installed)) {
 		doctor_report(doctor, PATH_CHECK, DOCTOR_SKIPPED,
-		    "To use the CloudHSM %s module, add '%s = %s/cloudhsm.so' to the module's "
-		    "section of your OpenSSL configuration file",
-		    kind->noun, kind->setting, installed);
+		    "To use the CloudHSM %s module, add '%s' to the module's section of your "
+		    "OpenSSL configuration file",
+		    kind->noun, module_line(doctor, id, installed));
 	} else {
 		doctor_report(doctor, PATH_CHECK, DOCTOR_SKIPPED,
 		    "The CloudHSM %s module for OpenSSL is not installed", kind->noun);

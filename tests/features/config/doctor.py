@@ -8,6 +8,7 @@ import json
 import os
 import pathlib
 import re
+import shlex
 import subprocess
 import sys
 
@@ -160,6 +161,16 @@ class DoctorTest(LabTest):
                 self.repair(check, cause)
                 self.assertEqual(self.findings(), [])
                 self.type(client)
+
+    def test_repair_for_a_mistyped_estate_directory_comes_with_a_caution(self):
+        self.start()
+        for configure in ":", f"configure-cli -a {ADDRESS}":
+            self.type(f'{configure}; export LOCALHSM_HOME="$LOCALHSM_HOME-typo"')
+            finding, = self.findings()
+            variable = re.search(r"leave it unchanged, and correct .*(LOCALHSM_HOME)", finding["message"])[1]
+            self.env[variable] = self.estate.home
+            self.assertEqual(self.findings(), [])
+            self.type(LOGIN)
 
     def test_sdk3_with_an_unsupported_hsm_type_is_broken_only_if_another_cluster_would_work(self):
         cause = "does not support hsm2m.medium"
@@ -375,6 +386,18 @@ class DoctorTest(LabTest):
         self.assertNotIn("OPENSSL_MODULES", str(self.doctor()))
         self.type("unset OPENSSL_CONF OPENSSL_MODULES")
         self.assertIn(f"module = {modules}/cloudhsm.so", str(self.doctor()))
+
+    def test_suggested_openssl_setting_works_in_a_directory_with_an_odd_name(self):
+        self.start()
+        self.type("odd='a b#$c'; mkdir -p \"$odd\"/{bin,lib/ossl-modules}; touch \"$odd/lib/ossl-modules/cloudhsm.so\";"
+                  'cp -L "$(command -v localhsm)" "$odd/bin"')
+
+        def checks():
+            return self.estate.run(self.estate.path("a b#$c/bin/localhsm"), "doctor", env=self.env).data["checks"]
+
+        setting, = (found for each in checks() for found in re.findall("add '(module = .*)' to", each["message"]))
+        self.type(f"{PROVIDER} {shlex.quote(setting)} >a.cnf; export OPENSSL_CONF=$PWD/a.cnf")
+        self.assertEqual([each["result"] for each in checks() if each["check"] == "openssl-config"], ["ok"])
 
     def test_stopped_process_that_holds_the_lock_is_reported(self):
         self.start()
