@@ -29,6 +29,11 @@ struct declared_network {
 /* Parses the "networks" array into plan->networks. */
 MUST_CHECK int apply_read_networks(
     struct lab_plan *plan, const struct json *array, struct error *err);
+/*
+ * Calls 'warn' if all of the networks are outside the default Region of a file that has no "region"
+ * field. If the file has that field, apply_read_networks() rejects the mismatch instead.
+ */
+void apply_warn_of_networks(const struct lab_plan *plan, lab_warning_fn *warn, void *context);
 
 /*
  * Returns the ID of the VPC in which to create clusters. This is the last VPC that the 'localhsm

@@ -113,6 +113,8 @@ static int reject_unknown_field(const struct place_reading *reading, const char 
 {
 	const char *names[MEMBERS_MAX], *near;
 	size_t count = reading->count < MEMBERS_MAX ? reading->count : MEMBERS_MAX;
+	struct bytes list = BYTES_INIT;
+	int rc;
 
 	for (size_t i = 0; i < count; i++)
 		names[i] = reading->fields[i].name;
@@ -120,7 +122,12 @@ static int reject_unknown_field(const struct place_reading *reading, const char 
 	if (near)
 		return place_refuse_member(
 		    reading->place, name, reading->err, "unknown field. Did you mean '%s'?", near);
-	return place_refuse_member(reading->place, name, reading->err, "unknown field");
+	for (size_t i = 0; i < reading->count; i++)
+		bytes_append_format(&list, "%s%s", i > 0 ? ", " : "", reading->fields[i].name);
+	rc = place_refuse_member(reading->place, name, reading->err,
+	    "unknown field. These fields are valid here: %s", bytes_text(&list));
+	bytes_done(&list);
+	return rc;
 }
 
 /* Reports an invalid value by listing the allowed values, such as "FIPS or NON_FIPS". */

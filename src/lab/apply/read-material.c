@@ -9,6 +9,7 @@
 #include "base/files.h"
 #include "base/stray.h"
 #include "lab/apply/kms.h"
+#include "lab/apply/network.h"
 
 #include <ctype.h>
 #include <string.h>
@@ -169,6 +170,7 @@ static void check_password(const struct place *place, const char *member,
 
 void lab_plan_warnings(const struct lab_plan *plan, lab_warning_fn *warn, void *context)
 {
+	apply_warn_of_networks(plan, warn, context);
 	for (size_t i = 0; i < plan->n_clusters; i++) {
 		const struct declared_cluster *cluster = &plan->clusters[i];
 

@@ -143,3 +143,18 @@ int apply_read_networks(struct lab_plan *plan, const struct json *array, struct 
 		    plan->region, plan->region);
 	return rc;
 }
+
+void apply_warn_of_networks(const struct lab_plan *plan, lab_warning_fn *warn, void *context)
+{
+	struct error located = ERROR_INIT;
+
+	if (plan->n_networks == 0 || apply_cluster_vpc(plan))
+		return;
+	(void)place_refuse(&plan->networks_place, &located,
+	    "none of the networks is in the file's Region, which defaults to %s. To create the "
+	    "file's resources in %s, add \"region\": \"%s\" at the top level. That field doesn't "
+	    "move existing resources, so if the file has created clusters, first delete them with "
+	    "'localhsm down'",
+	    plan->region, plan->networks[0].region, plan->networks[0].region);
+	warn(context, located.text);
+}

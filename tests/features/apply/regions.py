@@ -2,6 +2,7 @@
 """Tests in which Region 'localhsm apply' creates an estate file's resources."""
 
 import json
+import re
 
 import lab
 import recipes
@@ -45,8 +46,23 @@ class RegionsTest(LabTest):
         self.assertEqual(1, self.apply({"clusters": [BLUE]}, AWS_PROFILE="missing").data["unchanged"])
 
     def test_unused_default_causes_no_warning(self):
-        document = {"networks": [NETWORK], "kms": {"keys": [{"aliases": ["alias/a"], "region": "eu-west-1"}]}}
+        document = {"kms": {"keys": [{"aliases": ["alias/a"], "region": "eu-west-1"}]}}
         self.assertEqual("", self.apply(document, AWS_REGION="eu-west-1").stderr)
+
+    def test_advice_for_networks_outside_the_default_region_moves_the_cluster(self):
+        document = {"networks": [NETWORK], "clusters": [BLUE]}
+        done = self.apply(document)
+        self.assertEqual(1, len(self.clusters("us-east-1")))
+        field = re.search(r'add\s+("region":\s+"\S+")', done.stderr)[1]
+        self.estate.lab_command("down", "--yes")
+        document.update(json.loads(f"{{{field}}}"))
+        self.assertEqual("", self.apply(document, AWS_REGION="eu-west-1").stderr)
+        self.assertEqual([NETWORK["vpc-id"]], [cluster["VpcId"] for cluster in self.clusters("eu-west-1")])
+
+    def test_one_network_in_the_default_region_causes_no_warning(self):
+        near = {"vpc-id": "vpc-11112222",
+                "subnets": [{"subnet-id": "subnet-11112222", "availability-zone": "us-east-1a"}]}
+        self.assertEqual("", self.apply({"networks": [near, NETWORK]}).stderr)
 
     def test_cluster_in_another_region_is_not_duplicated_by_default(self):
         self.estate.lab_command("up", "--name", "blue", "--admin-password", PASSWORD, "--region", "eu-west-1")

@@ -288,6 +288,12 @@ class DeclaredTest(LabTest):
                     self.assertNotIn(value, said)
         self.assertFalse(os.path.exists(os.path.join(estate.home, "estate.db")))
 
+    def test_unknown_field_lists_the_fields_of_the_schema(self):
+        estate, schema = self.lab.estate("none"), self.validator.schema
+        for place, described in ("", schema), ("clusters.0.", schema["$defs"]["cluster"]):
+            said = self.refused(estate, edited(self.example, place + "backup-retention", 30))
+            self.assertCountEqual(said.rpartition(": ")[2].split(", "), described["properties"])
+
     def test_what_no_schema_can_say(self):
         estate = self.lab.estate("none")
         for place, value, named in COMMAND_REFUSES:
