@@ -23,6 +23,7 @@ COMMAND = "python3 man/to_markdown.py"
 # The pages that the build generates, and the source of each one's content.
 BUILT_PAGES = {
     "localhsm-errors.7": "include/base/errors.def",
+    "localhsm-fidelity.7": "include/base/guesses.def, include/base/leniencies.def, and man/print-fidelity.c",
     "localhsm-permissions.7": "src/partition/rules/permission.c",
 }
 COMMANDS_INTRODUCTION = """\
