@@ -21,9 +21,15 @@ PAGE = "docs/fidelity.md"
 PROBE_LINE = "If you have a real cluster, the [probe script](parity.md) can measure how closely localhsm matches it.\n"
 NO_RECORDING = "Nobody has contributed measurements from a real cluster yet.\n"
 # Maps the hundreds digit of an error number to the title of its area.
-AREAS = {4: "Users and login", 5: "Keys", 7: "Quorum, MFA and mutual TLS"}
+AREAS = {1: "Files and HSM failures", 3: "Configuration and connections", 4: "Users and login", 5: "Keys",
+         6: "Cryptographic operations", 7: "Quorum, MFA and mutual TLS"}
 # Error numbers in these areas that only Client SDK 3, the libraries, or localhsm report. cloudhsm-cli never does.
-OF_OTHER_PROGRAMS = {426, 534, *range(440, 500), *range(550, 600), *range(741, 800)}
+OF_OTHER_PROGRAMS = {*range(360, 366), 426, 534, *range(440, 500), *range(550, 600), *range(616, 619), *range(630, 700),
+                     *range(741, 800)}
+# Error numbers that concern the simulator itself, such as its estate. They can't occur on AWS, so counting them would
+# understate the share of guesses.
+OF_THE_SIMULATOR = {100, 105, 108, *range(307, 314), 318, 324, *range(327, 330), 333, 335, *range(338, 360),
+                    *range(370, 400), 600, 612}
 SHARES = {"a tenth": 1 / 10, "a fifth": 1 / 5, "a third": 1 / 3, "two-fifths": 2 / 5, "half": 1 / 2,
           "three-fifths": 3 / 5, "two-thirds": 2 / 3, "three-quarters": 3 / 4}
 # Maps each API area to the source files that raise its errors. CloudHSM Classic is omitted because errors.def already
@@ -50,9 +56,9 @@ def api_kinds(patterns):
 
 
 def cli_kinds():
-    """Maps each area's title to a list with "ERROR" (known wording) or "GUESS" for each cloudhsm-cli error."""
+    """Maps each area's title to a list with "ERROR" (known wording) or "GUESS" for each of the client's errors."""
     errors = re.findall(r"(?m)^(ERROR|GUESS)\((\d+),", markdown.read("include/base/errors.def"))
-    errors = [(kind, int(number)) for kind, number in errors if int(number) not in OF_OTHER_PROGRAMS]
+    errors = [(kind, int(number)) for kind, number in errors if int(number) not in OF_OTHER_PROGRAMS | OF_THE_SIMULATOR]
     return {title: [kind for kind, number in errors if number // 100 == hundreds] for hundreds, title in AREAS.items()}
 
 
