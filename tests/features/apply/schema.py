@@ -276,6 +276,15 @@ class DeclaredTest(LabTest):
         self.assertIn("use-key-quorum-value", fields)
         self.assertEqual(fields - named, set())
 
+    def test_man_page_example_with_quorums_can_be_applied(self):
+        with open(MANUAL, encoding="utf-8") as file:
+            example = re.search(r"(?s)## CLUSTERS.*?```text\n(.*?)```", file.read())[1]
+        self.validator.validate(json.loads(example))
+        estate = self.lab.estate("none")
+        estate.write("example.json", example)
+        data = estate.lab_command("apply", "example.json").data
+        self.assertEqual((data["created"], data["changed"]), (5, 2))
+
     def test_what_the_schema_refuses_the_command_refuses(self):
         estate = self.lab.estate("none")
         for place, value, named in BOTH_REFUSE:
