@@ -78,8 +78,9 @@ void application_report_version(const struct application *application);
 void application_advise(const char *program, struct error *err);
 
 /*
- * Call this after every key search. It withdraws the notes about earlier searches from which the
- * application has recovered, by logging in or by repeating the search successfully.
+ * Call this after every search that didn't fail, even one for certificates. It withdraws the
+ * reports of this process's earlier searches if the process has recovered from them, by logging in
+ * or by repeating the search successfully. 'has_found' is true if the search found keys.
  */
 void application_end_search(struct application *application, struct connection *connection,
     const struct key_filter *filter, bool has_found);

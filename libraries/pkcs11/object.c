@@ -552,9 +552,10 @@ struct result object_find_init(
 	if (is_possible && is_ok(result) && certificate_store_is_enabled(session) &&
 	    template_may_be_certificate(&(struct raw_template){template, count}))
 		result = search_certificates(session, template, count);
-	if (is_possible && search.is_for_keys && is_ok(result))
+	if (is_ok(result))
 		application_end_search(&module.application, session_connection(session),
-		    &(struct key_filter){search.conditions, search.count}, session->n_found > 0);
+		    &(struct key_filter){search.conditions, search.count},
+		    search.is_for_keys && session->n_found > 0);
 	if (is_possible && search.is_for_keys && is_ok(result) && session->n_found == 0)
 		explain_absence(session, &search, template, count);
 	if (is_possible && is_ok(result))

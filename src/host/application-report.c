@@ -18,6 +18,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #define CALL_TEXT_SIZE 128
 #define SEARCH_WITHOUT_LOGIN 1
@@ -198,12 +199,18 @@ void application_warn(
 		ports_log(&application->host.ports, LOG_LEVEL_WARN, log_module, "%s", message);
 }
 
+/* Ties a search to this process, so that its recovery doesn't hide another process's failure. */
+static uint32_t own_search(uint32_t search)
+{
+	return search + (uint32_t)getpid();
+}
+
 /* Identifies a search. All searches without a login are equal, because one login fixes them all. */
 static uint32_t hash_search(struct connection *connection, const struct key_filter *filter)
 {
-	return connection_role(connection) == ROLE_NONE
-		   ? SEARCH_WITHOUT_LOGIN
-		   : (uint32_t)key_search_hash(connection, filter);
+	return own_search(connection_role(connection) == ROLE_NONE
+			      ? SEARCH_WITHOUT_LOGIN
+			      : (uint32_t)key_search_hash(connection, filter));
 }
 
 bool application_report_empty_search(struct application *application, struct connection *connection,
@@ -228,10 +235,10 @@ void application_report_early_search(
 	    .failure = failure,
 	    .cause = cause,
 	    .fix = fix,
-	    .request = SEARCH_WITHOUT_LOGIN};
+	    .request = own_search(SEARCH_WITHOUT_LOGIN)};
 
 	/* Remember the search, so that withdraw_search() finds it. */
-	(void)is_new_note(application, SEARCH_WITHOUT_LOGIN);
+	(void)is_new_note(application, diagnostic.request);
 	application_send_to_run(application, diagnostic);
 }
 
@@ -266,7 +273,7 @@ void application_end_search(struct application *application, struct connection *
 {
 	if (application->n_warnings == 0 || connection_role(connection) == ROLE_NONE)
 		return;
-	withdraw_search(application, SEARCH_WITHOUT_LOGIN);
+	withdraw_search(application, own_search(SEARCH_WITHOUT_LOGIN));
 	if (has_found)
 		withdraw_search(application, hash_search(connection, filter));
 }

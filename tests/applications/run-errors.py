@@ -45,6 +45,14 @@ with rejected: session.call("C_Encrypt", b"data", 4, ck.buffer(bytes(64)), ctype
             recover = "session.login(PIN)\nsession.find({})"
             self.assertEqual("", self.summary(search * 2 + recover, prelude=LOAD))
             self.assertEqual("", self.summary(search + recover, "--fail-on", "any", status=0, prelude=LOAD))
+        with self.subTest("The second search isn't for keys."):
+            for template in "{ck.CLASS: 0}", "{ck.CLASS: 1}", "{ck.KEY_TYPE: 0x7fff}":
+                again = f"session.login(PIN)\nsession.find({template})"
+                self.assertEqual("", self.summary(search + again, "--fail-on", "any", status=0, prelude=LOAD))
+        with self.subTest("Another process searches in between, and only its own recovery counts."):
+            for ending, expected in (recover, r"\A\Z"), ("", r"Error 1 of 1: C_FindObjectsInit .*, 1 time\)"):
+                other = f"import subprocess\nsubprocess.run({self.application(search + recover, 0, LOAD)!r})\n"
+                self.assertRegex(self.summary(search + other + ending, prelude=LOAD), expected)
         with self.subTest("The application ends the failed search, as OpenSSH does."):
             end = '\nwith rejected: session.call("C_FindObjectsFinal")\n'
             self.assertEqual("", self.summary(search + end + recover, prelude=LOAD))

@@ -59,11 +59,15 @@ struct group {
 	 * the one before that.
 	 */
 	size_t first_line, last_line, previous_line;
-	/* The latest occurrences that belong to the request 'first.request' and aren't withdrawn.
-	 */
-	size_t n_repeats;
 	bool is_last_error;
 	bool is_shown;
+};
+
+/* One occurrence of a message, which a later success of the same request can withdraw. */
+struct attempt {
+	struct hash_link link; /* The hash is the diagnostic's 'request' field. */
+	struct group *group;
+	struct group_list *list;
 };
 
 struct group_list {
@@ -82,7 +86,7 @@ struct group_list {
 
 struct summary {
 	struct pool pool;
-	struct hash_table groups;
+	struct hash_table groups, attempts;
 	struct group_list errors, notes, warnings, suppressions, mismatches;
 	size_t n_lines;
 	struct run_summary *request;
@@ -187,6 +191,20 @@ static struct group *find_group(const struct summary *summary, const char *ident
 	return link ? HASH_ITEM(link, struct group, link) : NULL;
 }
 
+static void add_attempt(
+    struct summary *summary, struct group *group, const struct diagnostic *diagnostic)
+{
+	struct attempt *attempt = pool_array(&summary->pool, 1, sizeof(*attempt));
+
+	if (!attempt || !hash_table_reserve(&summary->attempts)) {
+		summary->pool.failed = true;
+		return;
+	}
+	attempt->group = group;
+	attempt->list = list_of(summary, diagnostic);
+	hash_table_add(&summary->attempts, &attempt->link, diagnostic->request);
+}
+
 static void add_diagnostic(struct summary *summary, const struct diagnostic *diagnostic)
 {
 	struct bytes identity = BYTES_INIT;
@@ -210,31 +228,35 @@ static void add_diagnostic(struct summary *summary, const struct diagnostic *dia
 	if (diagnostic->request == 0 || diagnostic->request != group->first.request) {
 		group->previous_line = group->last_line;
 		group->first.request = diagnostic->request;
-		group->n_repeats = 0;
 	}
+	if (diagnostic->request != 0)
+		add_attempt(summary, group, diagnostic);
 	group->first.is_mistake |= diagnostic->is_mistake;
 	group->count++;
-	group->n_repeats++;
 	group->last_line = summary->n_lines;
 	list_of(summary, diagnostic)->occurrences++;
 }
 
-static void withdraw_request(struct group_list *list, uint32_t request)
+static void withdraw_request(struct summary *summary, uint32_t request)
 {
-	for (size_t i = 0; i < list->count; i++) {
-		struct group *group = list->items[i].group;
+	struct hash_link *link;
 
-		if (group->first.request != request)
-			continue;
+	while ((link = hash_table_find(&summary->attempts, request)) != NULL) {
+		const struct attempt *attempt = HASH_ITEM(link, struct attempt, link);
+		struct group *group = attempt->group;
+
 		if (group->first.kind == DIAGNOSTIC_SECONDARY_ERROR) {
 			/* The error was harmless, like libp11's search before its login. */
-			group->count -= group->n_repeats;
-			list->occurrences -= group->n_repeats;
+			group->count--;
+			attempt->list->occurrences--;
 		} else {
-			group->n_withdrawn += group->n_repeats;
+			group->n_withdrawn++;
 		}
-		group->last_line = group->previous_line;
-		group->first.request = 0;
+		if (group->first.request == request) {
+			group->last_line = group->previous_line;
+			group->first.request = 0;
+		}
+		hash_table_remove(&summary->attempts, link);
 	}
 }
 
@@ -264,9 +286,7 @@ static int read_file(struct summary *summary, const char *path, struct error *er
 		if (!diagnostic_parse(line, &diagnostic)) {
 			summary->request->is_truncated = true;
 		} else if (diagnostic.kind == DIAGNOSTIC_WITHDRAWAL && diagnostic.request != 0) {
-			withdraw_request(&summary->errors, diagnostic.request);
-			withdraw_request(&summary->notes, diagnostic.request);
-			withdraw_request(&summary->warnings, diagnostic.request);
+			withdraw_request(summary, diagnostic.request);
 		} else if (is_wanted(summary->request, &diagnostic)) {
 			add_diagnostic(summary, &diagnostic);
 		}
@@ -738,6 +758,7 @@ int run_summarize_diagnostics(
 	if (summary.saved)
 		(void)fclose(summary.saved);
 	hash_table_done(&summary.groups);
+	hash_table_done(&summary.attempts);
 	pool_done(&summary.pool);
 	return rc;
 }
