@@ -447,7 +447,8 @@ static void check_region(const struct run *run, struct run_summary *summary)
 	struct error ignored = ERROR_INIT;
 
 	if (wrong_region_is_suspected() && host_open_estate(host, false, &ignored) == 0)
-		wrong_region_explain(host->estate, &summary->wrong_region);
+		wrong_region_explain(
+		    host->estate, args_has(run->args, OPT_CRYPTO_USER), &summary->wrong_region);
 }
 
 /* Prints the diagnostics, and applies --fail-on to the exit status. */
@@ -618,17 +619,17 @@ const struct command command_run = {
 	"socket. If the system doesn't allow namespaces, 'localhsm run' prints a warning and "
 	"leaves the network available. This isolation protects against mistakes, not against "
 	"malicious code: the command can still read your files.\n\n"
-	"If all of the command's API requests went to Regions without resources, while another "
-	"Region has some, 'localhsm run' names those Regions. This note doesn't change the exit "
-	"status.",
+	"If the command looked for resources only in Regions that have none, while another Region "
+	"has some, 'localhsm run' names those Regions. This note doesn't change the exit status. "
+	"A command that tries to create a Region's first resource gets no such note. The cluster "
+	"of --crypto-user is created in your own Region, which you can select with AWS_REGION.",
     OPTIONS(options),
     EXAMPLES({
 	{"Create a temporary cluster with one crypto user, and list that user's keys",
-	    "run --network --strict --crypto-user alice:Passw0rd! -- cloudhsm-cli key list"},
-	{"Show the environment variables that 'localhsm run' passes to a command",
-	    "run --network -- env"},
+	    "run --strict --crypto-user alice:Passw0rd! -- cloudhsm-cli key list"},
+	{"Show the environment variables that 'localhsm run' passes to a command", "run -- env"},
 	{"Create temporary resources from a JSON file, and run a command against them",
-	    "run --network --apply estate.json -- localhsm status"},
+	    "run --apply estate.json -- localhsm status"},
     }),
     .style = ANSWER_SILENT,
     .flags = COMMAND_PRIVATE,

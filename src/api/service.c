@@ -200,7 +200,7 @@ static int call(struct estate *estate, const struct api_caller *caller,
 	if (rc == 0 || error_class_of((enum error_code)rc) == CLASS_API) {
 		trail_add(view, &record);
 		if (!caller->is_internal)
-			wrong_region_record(view, rc == 0 && !operation->is_read_only);
+			wrong_region_record(view, &record);
 	}
 	if (trial)
 		trial->end(&change, rc == 0);

@@ -1,15 +1,18 @@
 /* Compares the Regions of a command's API requests with the Regions that have resources. */
 #include "localhsm/wrong-region.h"
 
+#include "api/private.h"
 #include "base/bytes.h"
 #include "base/descriptor.h"
 #include "base/diagnostic.h"
 #include "base/error.h"
 #include "base/files.h"
 #include "base/region.h"
+#include "base/text.h"
 #include "store/rows/estate.h"
 #include "store/rows/luna.h"
 #include "store/rows/summary.h"
+#include "json/json.h"
 
 #include <fcntl.h>
 #include <limits.h>
@@ -18,8 +21,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
-/* This marker means that a request found resources. Any other is named after an empty Region. */
-#define FOUND_RESOURCES "found-resources"
+/* This marker means that a request's Region was right. Any other is named after an empty Region. */
+#define RIGHT_REGION "right-region"
 
 static const char *marker_path(const char *name, char path[PATH_MAX])
 {
@@ -103,18 +106,52 @@ static int find_resources(struct estate *estate, const char *region, bool *found
 	return rc;
 }
 
-void wrong_region_record(struct estate *estate, bool has_made_change)
+static bool names_source(const struct trail_call *call)
+{
+	return json_member(call->input, "SourceBackupId") ||
+	       json_member(call->input, "CustomKeyStoreId");
+}
+
+/* Returns true for the operations that can create a Region's first resource. */
+static bool is_creation(const struct trail_call *call)
+{
+	const char *name = call->operation->name;
+
+	if (call->service == &api_cloudhsm)
+		return starts_with(name, "Create");
+	return strcmp(name, "CreateCluster") == 0 || strcmp(name, "CreateKey") == 0;
+}
+
+static bool looks_for_resources(const struct trail_call *call)
+{
+	if (strcmp(call->operation->name, "GenerateRandom") == 0)
+		return names_source(call);
+	return !is_creation(call) && strcmp(call->operation->name, "ListAvailableZones") != 0;
+}
+
+/*
+ * A change shows that the Region is right, even if it deleted the Region's last resource. So does a
+ * rejected attempt to create a resource from scratch, because an empty Region is then expected.
+ */
+static bool confirms_region(const struct trail_call *call)
+{
+	return (call->answer && !call->operation->is_read_only) ||
+	       (is_creation(call) && !names_source(call));
+}
+
+void wrong_region_record(struct estate *estate, const struct trail_call *call)
 {
 	const char *region = estate_chosen_region(estate);
-	/* A change counts even if it deleted the Region's last resource. */
-	bool found = has_made_change;
 	char path[PATH_MAX];
+	bool is_right;
 
-	if (!diagnostic_path() || has_marker(FOUND_RESOURCES))
+	if (!diagnostic_path() || has_marker(RIGHT_REGION))
 		return;
-	if (found || find_resources(estate, region, &found) == 0)
+	is_right = confirms_region(call);
+	if (is_right ||
+	    (looks_for_resources(call) && find_resources(estate, region, &is_right) == 0))
 		descriptor_close(
-		    descriptor_open(marker_path(found ? FOUND_RESOURCES : region, path),
+		    descriptor_open(marker_path(is_right ? RIGHT_REGION : region, path),
 			O_WRONLY | O_CREAT, S_IRUSR | S_IWUSR));
 }
 
@@ -122,7 +159,7 @@ bool wrong_region_is_suspected(void)
 {
 	for (size_t i = 0; region_at(i); i++) {
 		if (has_marker(region_at(i)))
-			return !has_marker(FOUND_RESOURCES);
+			return !has_marker(RIGHT_REGION);
 	}
 	return false;
 }
@@ -132,10 +169,26 @@ static void append_item(struct bytes *list, const char *region)
 	bytes_append_format(list, "%s%s", list->len > 0 ? " and " : "", region);
 }
 
-void wrong_region_explain(struct estate *estate, struct bytes *text)
+static void append_advice(
+    struct bytes *text, bool has_temporary_cluster, const char *requested, const char *occupied)
+{
+	if (has_temporary_cluster)
+		bytes_append_format(text,
+		    " To create the cluster of '--crypto-user' in %s, set AWS_REGION to %s before "
+		    "you start 'localhsm run'.",
+		    requested, requested);
+	else
+		bytes_append_format(text,
+		    " If the command specifies a Region, change that Region. Otherwise, set "
+		    "AWS_REGION and AWS_DEFAULT_REGION to %s. If the resources come from an estate "
+		    "file, you can set its top-level 'region' field instead.",
+		    occupied);
+}
+
+void wrong_region_explain(struct estate *estate, bool has_temporary_cluster, struct bytes *text)
 {
 	struct bytes requested = BYTES_INIT, occupied = BYTES_INIT;
-	const char *region, *suggested = NULL;
+	const char *region, *first_requested = NULL, *first_occupied = NULL;
 	bool is_wrong = true;
 
 	for (size_t i = 0; is_wrong && (region = region_at(i)) != NULL; i++) {
@@ -148,17 +201,18 @@ void wrong_region_explain(struct estate *estate, struct bytes *text)
 			append_item(&requested, region);
 		if (found)
 			append_item(&occupied, region);
-		if (found && !suggested)
-			suggested = region;
+		if (is_requested && !first_requested)
+			first_requested = region;
+		if (found && !first_occupied)
+			first_occupied = region;
 	}
-	if (is_wrong && suggested)
+	if (is_wrong && first_requested && first_occupied) {
 		bytes_append_format(text,
-		    "All of the command's API requests went to %s, where the estate has no "
-		    "resources. The estate's resources are in %s. If the command specifies a "
-		    "Region, change that Region. Otherwise, set AWS_REGION and AWS_DEFAULT_REGION "
-		    "to %s. If the resources come from an estate file, you can set its top-level "
-		    "'region' field instead.",
-		    bytes_text(&requested), bytes_text(&occupied), suggested);
+		    "The command looked for resources only in %s, where the estate has none. The "
+		    "estate's resources are in %s.",
+		    bytes_text(&requested), bytes_text(&occupied));
+		append_advice(text, has_temporary_cluster, first_requested, first_occupied);
+	}
 	bytes_done(&requested);
 	bytes_done(&occupied);
 }

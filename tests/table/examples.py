@@ -205,6 +205,8 @@ class ExampleTest(LabTest):
                         text = f"{name} {substitute(estate, example['command'])}"
                         # Only root can give files to a group of which it is no member.
                         text = text.replace("www-data", grp.getgrgid(os.getgid()).gr_name)
+                        # Where namespaces are blocked, 'localhsm run' would warn that it can't isolate the command.
+                        text = text.replace("localhsm run ", "localhsm run --network ")
                         result = estate.shell(text, check=False,
                                               env={"LOCALHSM_ADMIN_PASSWORD": lab.PASSWORD})
                         self.assertEqual(result.status, 0, str(result))

@@ -1,14 +1,18 @@
 #!/usr/bin/env python3
 """Tests what 'localhsm run' and the drill say about a command that looks only in the wrong Region."""
 
+import re
+
 import lab
 import unavailable
 from lab import PASSWORD, LabTest
 
 DESCRIBE = "localhsm cloudhsmv2 describe-clusters"
-NOTE = r"requests went to eu-west-1, .* resources are in us-east-1\. .* AWS_REGION .* to us-east-1"
+NOTE = r"looked for resources only in eu-west-1, .* resources are in us-east-1\. .* AWS_REGION .* to us-east-1"
 LIST_KEYS = """curl -fsS -d {} -H 'X-Amz-Target: TrentService.ListKeys' "$AWS_ENDPOINT_URL" \\
     -H 'Authorization: AWS4-HMAC-SHA256 Credential=a/20260101/eu-west-1/kms/aws4_request'"""
+RANDOM = "localhsm kms generate-random --number-of-bytes 16"
+CREATE = "localhsm cloudhsmv2 create-cluster --hsm-type hsm2m.medium --subnet-ids subnet-0123abcd"
 UP = f"localhsm up --name abroad --admin-password {PASSWORD}"
 
 
@@ -54,6 +58,24 @@ class RegionsTest(LabTest):
             self.assertEqual("", self.summary(f"{DESCRIBE}; {command}", region=region))
             self.assertEqual("", self.summary(DESCRIBE, region=region))
 
+    def test_requests_that_look_for_nothing_are_ignored(self):
+        self.assertEqual("", self.summary(f"{RANDOM}; localhsm cloudhsm list-available-zones"))
+        self.assertRegex(self.summary(f"{RANDOM}; {RANDOM} --region us-east-1; {DESCRIBE}"), NOTE)
+        self.assertRegex(self.summary(f"{RANDOM} --custom-key-store-id cks-1234567890abcdef0", status=254), NOTE)
+
+    def test_rejected_creation_does_not_blame_the_region(self):
+        restore = f"{CREATE} --mode FIPS --source-backup-id backup-aaaaaaaaaaa"
+        for script in f"{DESCRIBE}; {CREATE}", "localhsm kms create-key --key-spec RSA_2048", restore:
+            self.assertNotIn("us-east-1", self.summary(script, status=254))
+        self.assertRegex(self.summary(f"localhsm cloudhsmv2 describe-backups; {restore}", status=254), NOTE)
+
+    def test_advice_moves_the_temporary_cluster_to_the_region_of_the_script(self):
+        run = f"localhsm run --network --crypto-user ci:{PASSWORD} -- {DESCRIBE} --region sa-east-1"
+        advice = r"set AWS_REGION to (\S+) before you start 'localhsm run'"
+        region = re.search(advice, self.estate.shell(run).stderr)[1]
+        done = self.estate.shell(run, env={"AWS_REGION": region})
+        self.assertEqual((1, ""), (len(done.answer["Clusters"]), done.stderr))
+
     def test_deleting_the_last_resource_is_quiet(self):
         arn = self.estate.lab_command("cloudhsm", "create-hapg", "--label", "group",
                                       "--region", "eu-west-1").answer["HapgArn"]
@@ -65,6 +87,7 @@ class RegionsTest(LabTest):
         self.assertFalse(result["passed"])
         self.assertRegex(result["summary"], NOTE)
         self.assertTrue(self.start("drill", DESCRIBE, region="us-east-1").data["passed"])
+        self.assertTrue(self.start("drill", RANDOM).data["passed"])
 
     def test_drill_only_warns_if_the_command_used_an_hsm(self):
         done = self.start("drill", f"{DESCRIBE}; cloudhsm-cli user list")
