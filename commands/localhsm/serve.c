@@ -199,23 +199,48 @@ static void append_secret_expression(struct bytes *text, const struct args *args
 	}
 }
 
-/* Appends a command that exports a variable with the value that it has in this process. */
-static void append_export(struct bytes *text, const char *name)
+static void append_bypass(struct bytes *text, const char *variable)
 {
-	const char *value = getenv(name);
+	bytes_append_format(text,
+	    "  case \",$%s,\" in\n"
+	    "    \",*,\" | *\",$localhsm_host,\"* | *\", $localhsm_host,\"*) ;;\n"
+	    "    *) %s=\"$localhsm_host${%s:+,$%s}\" ;;\n"
+	    "  esac;\n",
+	    variable, variable, variable, variable);
+}
 
-	bytes_append_format(text, "export %s=", name);
-	quoted_append_word(text, value ? value : "");
-	bytes_append_char(text, '\n');
+/*
+ * Appends commands that add the endpoint to no_proxy and NO_PROXY. The commands read the lists
+ * themselves, because they might run in another shell than the one that started this process.
+ * Programs differ in which variable they read, so an empty list starts as a copy of the other. The
+ * value "*" is left alone, because it matches all hosts only if it is the entire value.
+ *
+ * The semicolons keep the commands valid if an unquoted 'eval $(...)' joins the lines.
+ */
+static void append_proxy_settings(struct bytes *text, const struct server_address *address)
+{
+	char host[INET6_ADDRSTRLEN];
+
+	bytes_append_text(text, "export no_proxy=\"${no_proxy:-${NO_PROXY-}}\" "
+				"NO_PROXY=\"${NO_PROXY:-${no_proxy-}}\";\n"
+				"for localhsm_host in localhost 127.0.0.1");
+	if (strcmp(server_address_host(address, host), "127.0.0.1") != 0)
+		bytes_append_format(text, " %s", host);
+	bytes_append_text(text, "; do\n");
+	append_bypass(text, "no_proxy");
+	append_bypass(text, "NO_PROXY");
+	bytes_append_text(text, "done; unset localhsm_host;\n");
 }
 
 /*
  * Generates the shell commands that --print-env prints. Older versions of the AWS CLI ignore the
  * AWS_ENDPOINT_URL variables, so the commands also define an alias that passes --endpoint-url.
  */
-static void fill_environment(
-    struct reply *reply, const struct args *args, const char *address, const char *region)
+static void fill_environment(struct reply *reply, const struct args *args,
+    const struct server_address *server, const char *region)
 {
+	char url[SERVER_URL_SIZE];
+	const char *address = server_address_url(server, url);
 	const bool has_secret = args_has(args, OPT_SECRET_FILE) || secret_variable(args);
 	struct bytes text = BYTES_INIT;
 
@@ -227,8 +252,7 @@ static void fill_environment(
 	    address, address, address, address);
 	append_secret_expression(&text, args);
 	bytes_append_char(&text, '\n');
-	append_export(&text, "no_proxy");
-	append_export(&text, "NO_PROXY");
+	append_proxy_settings(&text, server);
 	bytes_append_format(&text,
 	    "export AWS_DEFAULT_REGION=\"${AWS_DEFAULT_REGION:-${AWS_REGION:-%s}}\" "
 	    "AWS_EC2_METADATA_DISABLED=true\n"
@@ -254,16 +278,6 @@ static void fill_environment(
 	reply_document(reply, &text);
 }
 
-static int bypass_proxies(const struct server_address *address, struct error *err)
-{
-	char host[INET6_ADDRSTRLEN];
-	int rc = run_bypass_proxies(&environment_variables, LOOPBACK_HOSTS, err);
-
-	if (rc == 0 && strcmp(server_address_host(address, host), "127.0.0.1") != 0)
-		rc = run_bypass_proxies(&environment_variables, host, err);
-	return rc;
-}
-
 /*
  * Returns a Region name that is safe to print without quoting. An invalid name isn't an error,
  * because the user's shell would then keep its real credentials and endpoints.
@@ -283,15 +297,11 @@ static int print_environment(struct command_context *context, const struct args 
 {
 	const struct server_address address = server_address_for_client(first);
 	struct aws_settings settings;
-	char url[SERVER_URL_SIZE];
-	int rc = bypass_proxies(&address, err);
+	const int rc = environment_read_aws_settings(context, &settings, err);
 
-	if (rc == 0)
-		rc = environment_read_aws_settings(context, &settings, err);
 	if (rc != 0)
 		return rc;
-	fill_environment(reply, args, server_address_url(&address, url),
-	    printable_region(context, settings.region));
+	fill_environment(reply, args, &address, printable_region(context, settings.region));
 	aws_settings_done(&settings);
 	context_warn_after(context,
 	    "Older clients ignore AWS_ENDPOINT_URL and send their requests to AWS instead of to "

@@ -82,14 +82,6 @@ struct run_redirection {
  */
 const char *run_users_endpoint(const struct run_variables *variables);
 
-#define LOOPBACK_HOSTS "127.0.0.1,localhost"
-/*
- * Adds the comma-separated 'hosts' to both no_proxy and NO_PROXY. Programs differ in which variable
- * they read, so if only one is set, its value is copied to the other. Fails with ERR_MEMORY.
- */
-MUST_CHECK int run_bypass_proxies(
-    const struct run_variables *variables, const char *hosts, struct error *err);
-
 /*
  * Points the AWS CLI and SDKs at the local endpoint, and replaces the user's credentials with dummy
  * ones. The necessary configuration files are written to 'scratch'. Call run_put_programs_first()

@@ -6,6 +6,7 @@ Debian's versions of the AWS CLI and boto3 ignore AWS_ENDPOINT_URL, so they also
 import http.client
 import json
 import os
+import shutil
 import sys
 import tempfile
 import unittest
@@ -128,12 +129,31 @@ class ClientsTest(EndpointTest):
         self.assertEqual("us-east-1 test\n", done.stdout)
         self.assertIn("Region name is invalid", done.stderr)
 
-    def test_print_env_bypasses_the_proxy(self):
-        for options, before, after in (("", None, "127.0.0.1,localhost"), ("", "*", "*"),
-                                       ("", "*.example, $a'", "127.0.0.1,localhost,*.example, $a'"),
-                                       ("--listen 127.0.0.2", None, "127.0.0.2,127.0.0.1,localhost")):
-            done = self.after_print_env("$no_proxy|$NO_PROXY", options, NO_PROXY=before)
-            self.assertEqual(f"{after}|{after}\n", done.stdout)
+    def test_print_env_adds_to_the_proxy_settings_of_the_evaluating_shell(self):
+        ours = "127.0.0.1,localhost"
+        script = 'set -eu; . ./settings; eval "$(cat settings)"; printenv no_proxy NO_PROXY'
+        for options, before, after in (
+                ("", (None, None), [ours] * 2),
+                ("", (None, "*"), ["*"] * 2),
+                ("", ("", "*.example, $a'"), [f"{ours},*.example, $a'"] * 2),
+                ("", ("a, localhost", "127.0.0.10"), ["127.0.0.1,a, localhost", f"{ours},127.0.0.10"]),
+                ("--listen [::1]", ("localhost", None), ["::1,127.0.0.1,localhost"] * 2)):
+            self.estate.shell(f"set -f; localhsm serve --print-env {options} >settings", env={"no_proxy": "printer"})
+            for shell in filter(None, map(shutil.which, ("bash", "dash", "zsh"))):
+                done = self.estate.run(shell, "-c", script, env=dict(zip(("no_proxy", "NO_PROXY"), before)), check=True)
+                self.assertEqual(after, done.stdout.splitlines(), shell)
+        done = self.estate.shell("eval $(cat settings); printenv no_proxy AWS_EC2_METADATA_DISABLED",
+                                 env={"no_proxy": "a", "AWS_EC2_METADATA_DISABLED": None})
+        self.assertEqual([f"::1,{ours},a", "true"], done.stdout.split())
+
+    def test_region_can_replace_the_profile(self):
+        self.estate.write("session.py", "import boto3; s = boto3.Session(); "
+                                        "print(s.profile_name, s.region_name, s.get_credentials().method)")
+        show = f"{sys.executable} session.py"
+        self.assertEqual("default eu-central-1 env\n",
+                         self.script(show, AWS_PROFILE=None, AWS_REGION="eu-central-1", AWS_DEFAULT_REGION=None).stdout)
+        self.assertEqual("default eu-central-1 env\n",
+                         self.after_print_env(f"$({show})", AWS_PROFILE=None, AWS_REGION="eu-central-1").stdout)
 
     def test_temporary_directory_can_contain_a_dollar_sign(self):
         os.mkdir(directory := self.estate.path("a$HOME"))

@@ -32,6 +32,7 @@
 #define CREDENTIALS_FILE "aws-credentials"
 #define DATA_DIRECTORY "aws-data"
 #define SUBSTITUTE_DIRECTORY "aws-substitute"
+#define LOOPBACK_HOSTS "127.0.0.1,localhost"
 #define PRIVATE_FILE (S_IRUSR | S_IWUSR)
 
 /*
@@ -187,7 +188,11 @@ static int set_variables(struct redirection *to, struct error *err)
 	return rc;
 }
 
-int run_bypass_proxies(const struct run_variables *variables, const char *hosts, struct error *err)
+/*
+ * Adds the loopback address to both no_proxy and NO_PROXY. Programs differ in which variable they
+ * read, so if only one is set, its value is copied to the other.
+ */
+static int bypass_proxies(const struct run_variables *variables, struct error *err)
 {
 	static const char *const names[] = {"no_proxy", "NO_PROXY"};
 	int rc = 0;
@@ -205,7 +210,8 @@ int run_bypass_proxies(const struct run_variables *variables, const char *hosts,
 		 * Leave "*" unchanged, because it matches all hosts only if it is the entire value.
 		 */
 		if (!list || strcmp(list, "*") != 0)
-			rc = search_path_prepend(variables, names[i], hosts, ',', NULL, err);
+			rc = search_path_prepend(
+			    variables, names[i], LOOPBACK_HOSTS, ',', NULL, err);
 	}
 	return rc;
 }
@@ -258,7 +264,7 @@ static int redirect(struct redirection *to, struct error *err)
 	if (rc == 0)
 		rc = write_endpoint_table(to, err);
 	if (rc == 0)
-		rc = run_bypass_proxies(to->variables, LOOPBACK_HOSTS, err);
+		rc = bypass_proxies(to->variables, err);
 	if (rc == 0)
 		rc = write_substitute(to, err);
 	return rc == 0 ? write_wrapper(to, err) : rc;
