@@ -9,7 +9,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* hsm2m.medium: no published sample; the serial numbers' shape is that of hsm1. */
+/*
+ * Two users' records show firmware 10.23 on hsm2m.medium (see docs/design/sources.md). That type's
+ * other values are unconfirmed (GUESS_HSM2M_MODEL), and follow the formats of hsm1.medium.
+ */
 static const struct hsm_info models[] = {
     [HSM_TYPE_HSM1_MEDIUM] = {.vendor = "Marvell Semiconductors, Inc.",
 	.model = "NITROX-III CNN35XX-NFBE",
@@ -26,9 +29,9 @@ static const struct hsm_info models[] = {
 	.hardware_version_major = "6",
 	.hardware_version_minor = "1",
 	.firmware_version_major = "10",
-	.firmware_version_minor = "2",
+	.firmware_version_minor = "23",
 	.firmware_build_number = "8",
-	.firmware_id = "LS2-G-AXI-FW-10.02-08"},
+	.firmware_id = "LS2-G-AXI-FW-10.23-08"},
 };
 
 /* Six digits that stay with the HSM: FNV-1a over its id. */

@@ -92,6 +92,9 @@ class ReleasedEstate(Estate):
 
 def corrected(words, text):
     """Updates an earlier release's recorded output to reflect the bugs that have been fixed since that release."""
+    # The firmware version of hsm2m.medium isn't stored, and is now known to be 10.23.
+    text = text.replace('"firmware-version-minor": "2"', '"firmware-version-minor": "23"')
+    text = text.replace("-FW-10.02-", "-FW-10.23-")
     if words[:2] == ["cloudhsmv2", "describe-clusters"]:
         # An initialized cluster now reports only the cluster certificate.
         answer = json.loads(text)
