@@ -155,6 +155,12 @@ static void put_part(struct bytes *row, const char *before, const char *text, co
 		bytes_append_format(row, "%s%s%s", before, text, after);
 }
 
+static void put_key(struct bytes *row, const char *before, const struct audit_details *details)
+{
+	put_part(row, before, details->key, "");
+	put_part(row, details->is_backup_label ? " (label in a backup: " : " (", details->label, ")");
+}
+
 static void put_row(const struct audit_event *event, struct bytes *out)
 {
 	const struct audit_details *details = &event->details;
@@ -165,8 +171,8 @@ static void put_row(const struct audit_event *event, struct bytes *out)
 	bytes_append_format(&row, ROW, time_format(event->at, "%F %T", time), event->hsm_id,
 	    *event->actor ? event->actor : "-", event->has_failed ? "failed" : "ok", details->what);
 	put_part(&row, " ", details->subject, "");
-	put_part(&row, *details->subject ? " for key " : " ", details->key, "");
-	put_part(&row, details->is_backup_label ? " (label in a backup: " : " (", details->label, ")");
+	put_key(&row, *details->subject ? " for key " : " ", details);
+	put_key(&row, " with public key ", &event->public_half);
 	put_part(&row, ": ", details->reason, "");
 	bytes_append_format(out, "\n%s", is_red ? screen_colour(PAGE_BAD) : "");
 	visible_append_line(out, bytes_text(&row));
@@ -302,7 +308,8 @@ const struct command command_audit_log = {
 	"An HSM logs CN_BACKUP_BEGIN and CN_BACKUP_END when it is backed up. If an HSM is "
 	"restored from a backup, its log begins with CN_RESTORE_BEGIN and CN_RESTORE_END. When "
 	"you create a key, one HSM logs the command, and the other HSMs log "
-	"CN_INSERT_MASKED_OBJECT_USER. In single-command mode, cloudhsm-cli exits without logging "
+	"CN_INSERT_MASKED_OBJECT_USER. A key pair causes one CN_GENERATE_KEY_PAIR event, which has "
+	"both handles. In single-command mode, cloudhsm-cli exits without logging "
 	"out. The CN_CLOSE_SESSION event for that command is written the next time a user logs "
 	"in.\n\n"
 	"Each change is saved in the same database transaction as its log event, so every change "

@@ -51,6 +51,8 @@ struct audit_event {
 	enum user_role role;
 	char actor[USERNAME_MAX + 1]; /* The user who ran the command, or "" if no user did. */
 	struct audit_details details; /* Valid only if the query asked for details. */
+	/* If a key pair was generated, 'details' describes the private key, and this the public key. */
+	struct audit_details public_half;
 	bool has_failed;
 	struct audit_quorum quorum;
 	/* AUDIT_KEY_DETAILS; of a quorum's token, secret_handle is the key that it is for, or 0 */

@@ -228,11 +228,23 @@ static int explain_login(struct audit_reader *reader, const struct audit_row *ro
 	return 0;
 }
 
+size_t audit_split(const struct audit_row *row, struct audit_row parts[2])
+{
+	parts[0] = *row;
+	if (row->opcode != AUDIT_GENERATE_KEY_PAIR || row->secret_handle == 0 ||
+	    row->public_handle == 0)
+		return 1;
+	parts[1] = *row;
+	parts[0].secret_handle = 0;
+	parts[1].public_handle = 0;
+	return 2;
+}
+
 uint64_t audit_key_of(const struct audit_row *row)
 {
 	/* A quorum event stores its service in 'public_handle'. See audit_quorum_pack(). */
-	return audit_opcode_log_type(row->opcode) == AUDIT_KEY_DETAILS
-		   ? row->secret_handle | row->public_handle
+	return row->secret_handle == 0 && audit_opcode_log_type(row->opcode) == AUDIT_KEY_DETAILS
+		   ? row->public_handle
 		   : row->secret_handle;
 }
 

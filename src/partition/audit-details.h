@@ -21,7 +21,14 @@ MUST_CHECK int audit_read_details(struct audit_reader *reader, const struct audi
     struct audit_details *details, struct error *err);
 void audit_reader_done(struct audit_reader *reader);
 
-/* Returns the reference of the key that an event is about, or 0. */
+/*
+ * Copies an event to 'parts', and returns the number of parts. The generation of a key pair has one
+ * part for each half, starting with the public key. Any other event has one part, and so does an
+ * event that names only one half, as the events of releases up to 0.10.0 do.
+ */
+size_t audit_split(const struct audit_row *row, struct audit_row parts[2]);
+/* Returns the reference of the key that an event is about, or 0. For a pair, that is the private
+ * key. */
 uint64_t audit_key_of(const struct audit_row *row);
 
 #endif

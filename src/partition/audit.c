@@ -92,3 +92,19 @@ int partition_audit_key(const struct partition *partition, const struct partitio
 		return rc;
 	return store_note_label(partition->store, key->label, err);
 }
+
+int partition_audit_pair(const struct partition *partition, const struct partition_session *session,
+    const struct key_view *public_key, const struct key_view *private_key, struct error *err)
+{
+	const struct audit_entry entry = {
+	    .opcode = AUDIT_GENERATE_KEY_PAIR,
+	    .secret_handle = private_key->reference,
+	    .public_handle = public_key->reference,
+	};
+	int rc = partition_audit(partition, session, &entry, err);
+
+	/* The journal reads the labels in the order of audit_split(). */
+	if (rc == 0)
+		rc = store_note_label(partition->store, public_key->label, err);
+	return rc != 0 ? rc : store_note_label(partition->store, private_key->label, err);
+}

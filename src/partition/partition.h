@@ -570,8 +570,11 @@ bool partition_logs_key(const struct partition *partition, const struct key_view
  */
 MUST_CHECK int partition_check_id(const struct partition *partition,
     const struct partition_session *session, const struct key_object *key, struct error *err);
-/* Tells the audit log whether a key was created on this HSM or copied from another one. */
-enum key_arrival { KEY_MADE_HERE, KEY_COPIED_HERE };
+/*
+ * Tells the audit log whether a key was created on this HSM or copied from another one.
+ * KEY_MADE_AS_PAIR means that partition_pair_insert() has already logged the key's creation.
+ */
+enum key_arrival { KEY_MADE_HERE, KEY_COPIED_HERE, KEY_MADE_AS_PAIR };
 /*
  * Stores a new key as a token key or a session key, according to its 'token' attribute. Returns
  * ERR_KEY_EXISTS if the handle is in use.
@@ -581,6 +584,9 @@ enum key_arrival { KEY_MADE_HERE, KEY_COPIED_HERE };
  */
 MUST_CHECK int partition_key_insert(struct partition *partition, struct partition_session *session,
     const struct key_object *key, enum key_arrival arrival, struct error *err);
+/* Like partition_key_insert(), but stores a key pair that was generated on this HSM. */
+MUST_CHECK int partition_pair_insert(struct partition *partition, struct partition_session *session,
+    const struct key_object *public_key, const struct key_object *private_key, struct error *err);
 
 /*
  * Changing keys (key/change.c). These functions return ERR_KEY_NOT_SINGLE if the user can't see the

@@ -122,6 +122,10 @@ void partition_audit_refusal(const struct partition *partition,
 MUST_CHECK int partition_audit_key(const struct partition *partition,
     const struct partition_session *session, enum audit_opcode opcode, const struct key_view *key,
     struct error *err);
+/* Logs the generation of a key pair as one event with both handles, as AWS does. */
+MUST_CHECK int partition_audit_pair(const struct partition *partition,
+    const struct partition_session *session, const struct key_view *public_key,
+    const struct key_view *private_key, struct error *err);
 /* quorum/approval.c: what closes a guarded change: the approval is used up, and the change
  * written down. */
 MUST_CHECK int partition_finish(struct partition *partition,

@@ -178,11 +178,27 @@ static int place_before(struct connection *connection, struct fan_out *fan_out, 
 	return rc;
 }
 
+static int insert_keys(struct hsm_link *link, const struct making *making, struct error *err)
+{
+	const enum key_arrival arrival = making->placed ? KEY_COPIED_HERE : KEY_MADE_HERE;
+	const bool takes_all = link == making->holder || count_session_keys(making) == 0;
+	int rc = 0;
+
+	if (making->count == 2 && arrival == KEY_MADE_HERE && takes_all)
+		return partition_pair_insert(
+		    &link->partition, &link->session, making->keys[0], making->keys[1], err);
+	for (size_t i = 0; !rc && i < making->count; i++) {
+		if (takes_all || !is_session(making->keys[i]))
+			rc = partition_key_insert(
+			    &link->partition, &link->session, making->keys[i], arrival, err);
+	}
+	return rc;
+}
+
 /* The first HSM makes them, and the others get them from there. */
 static int insert_each(struct hsm_link *link, void *context, struct error *err)
 {
 	struct making *making = context;
-	enum key_arrival arrival = making->placed ? KEY_COPIED_HERE : KEY_MADE_HERE;
 	int rc = 0;
 
 	for (size_t i = 0; !rc && i < making->count; i++)
@@ -191,11 +207,8 @@ static int insert_each(struct hsm_link *link, void *context, struct error *err)
 		rc = partition_unwrapped(&link->partition, &link->session,
 		    making->unwrapping->handle, making->unwrapping->approval,
 		    partition_logs_key(&link->partition, &making->keys[0]->view), err);
-	for (size_t i = 0; !rc && i < making->count; i++) {
-		if (!is_session(making->keys[i]) || link == making->holder)
-			rc = partition_key_insert(
-			    &link->partition, &link->session, making->keys[i], arrival, err);
-	}
+	if (!rc)
+		rc = insert_keys(link, making, err);
 	making->placed += !rc;
 	return rc;
 }

@@ -50,7 +50,10 @@ static const char *find_actor(const struct audit_row *rows, size_t at)
 
 static bool is_about_same_key(const struct audit_row *a, const struct audit_row *b)
 {
-	return audit_key_of(a) == audit_key_of(b) && a->at == b->at && a->entry == b->entry;
+	const uint64_t key = audit_key_of(b);
+	const bool is_half = a->opcode == AUDIT_GENERATE_KEY_PAIR && a->public_handle == key;
+
+	return (audit_key_of(a) == key || is_half) && a->at == b->at && a->entry == b->entry;
 }
 
 /*
@@ -83,12 +86,19 @@ static bool is_reference_of(const char *text, uint64_t key)
 	return strtoull(text, &end, starts_with(text, "0x") ? 16 : 10) == key && *end == '\0';
 }
 
+static bool is_wanted_key(const char *wanted, uint64_t key, const struct audit_details *details)
+{
+	return is_reference_of(wanted, key) || strcmp(wanted, details->label) == 0;
+}
+
 /* Appends the event at rows[at] to the log if it matches the query. */
 static int add_if_matching(struct audit_reader *reader, const struct audit_query *query,
     const struct audit_row *rows, size_t at, struct audit_log *log, struct error *err)
 {
 	const struct audit_row *row = &rows[at];
 	struct audit_event *event = &log->events[log->count];
+	struct audit_row halves[2];
+	const bool is_pair = audit_split(row, halves) == 2;
 	int rc = 0;
 
 	if (query->hsm_id && strcmp(row->hsm_id, query->hsm_id) != 0)
@@ -103,12 +113,16 @@ static int add_if_matching(struct audit_reader *reader, const struct audit_query
 		return 0;
 	if (query->wants_details || query->key)
 		rc = audit_read_details(reader, row, &event->details, err);
+	if (rc == 0 && is_pair && (query->wants_details || query->key))
+		rc = audit_read_details(reader, &halves[0], &event->public_half, err);
+	if (is_pair)
+		(void)snprintf(event->details.what, sizeof(event->details.what), "key pair generated");
 	if (query->wants_details && audit_key_of(row) != 0 && spreads_new_key(rows, at))
 		(void)snprintf(event->details.what, sizeof(event->details.what), "%s",
 		    row->opcode == AUDIT_INSERT_MASKED_OBJECT ? "new key received from another HSM"
 							      : "new key prepared for the other HSMs");
-	log->count += !query->key || is_reference_of(query->key, audit_key_of(row)) ||
-		      strcmp(query->key, event->details.label) == 0;
+	log->count += !query->key || is_wanted_key(query->key, audit_key_of(row), &event->details) ||
+		      (is_pair && is_wanted_key(query->key, row->public_handle, &event->public_half));
 	return rc;
 }
 

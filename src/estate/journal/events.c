@@ -8,7 +8,7 @@
 #include "base/array.h"
 #include "base/error.h"
 #include "localhsm/quorum.h"
-#include "partition/audit-names.h"
+#include "partition/audit-details.h"
 #include "store/rows/audit.h"
 #include "store/rows/journal.h"
 #include "store/rows/partition.h"
@@ -76,7 +76,7 @@ static char *name_key(uint64_t handle)
 
 /*
  * An iterator over the key labels that were saved for audit events. The labels are in the same
- * order as their events.
+ * order as their events, and the generation of a key pair has two labels.
  */
 struct labels {
 	const struct note_row *next, *end;
@@ -99,7 +99,7 @@ static char *find_label(struct estate *estate, struct labels *labels, const stru
 		if (note->kind != NOTE_LABEL || note->count < (uint64_t)row->number)
 			continue;
 		if (note->count == (uint64_t)row->number)
-			return strdup(note->name);
+			return strdup(labels->next++->name);
 		break;
 	}
 	rc = store_key_get(estate->store, row->partition, handle, &key, &found, err);
@@ -110,7 +110,7 @@ static int fill(struct estate *estate, struct labels *labels, const struct audit
     struct journal_event *event, struct error *err)
 {
 	struct journal_change *change = &event->change;
-	uint64_t handle = row->secret_handle ? row->secret_handle : row->public_handle;
+	uint64_t handle = audit_key_of(row);
 	struct audit_quorum quorum = audit_quorum_unpack(row->public_handle);
 
 	event->entry = row->entry;
@@ -148,14 +148,19 @@ static int read_audit(struct estate *estate, int64_t after, struct labels *label
 	int rc = store_audit_list(estate->store, NULL, NULL, &rows, &count, &found, err);
 
 	for (size_t i = 0; rc == 0 && i < count; i++) {
-		struct journal_event *event;
+		struct audit_row parts[2];
+		size_t n_parts;
 
 		if (rows[i].number <= after || rows[i].response != AUDIT_SUCCESS ||
 		    !audit_opcode_change(rows[i].opcode))
 			continue;
-		event = add(events);
-		rc = event ? fill(estate, labels, &rows[i], event, err)
-			   : error_raise(err, ERR_MEMORY);
+		n_parts = audit_split(&rows[i], parts);
+		for (size_t j = 0; rc == 0 && j < n_parts; j++) {
+			struct journal_event *event = add(events);
+
+			rc = event ? fill(estate, labels, &parts[j], event, err)
+				   : error_raise(err, ERR_MEMORY);
+		}
 	}
 	free(rows);
 	return rc;

@@ -302,14 +302,15 @@ static int write_arrival(const struct partition *partition, const struct partiti
     const struct key_object *object, enum key_arrival arrival, struct error *err)
 {
 	const struct key_view *key = &object->view;
-	int rc;
+	int rc = 0;
 
 	if (!partition_logs_key(partition, key))
 		return 0;
 	if (arrival == KEY_COPIED_HERE)
 		return partition_audit_key(
 		    partition, session, AUDIT_INSERT_MASKED_OBJECT, key, err);
-	rc = partition_audit_key(partition, session, opcode_of(object), key, err);
+	if (arrival == KEY_MADE_HERE)
+		rc = partition_audit_key(partition, session, opcode_of(object), key, err);
 	if (rc == 0 && key_view_flag(key, ATTR_TOKEN))
 		rc = partition_audit_key(partition, session, AUDIT_EXTRACT_MASKED_OBJECT, key, err);
 	return rc;
@@ -366,4 +367,21 @@ int partition_key_insert(struct partition *partition, struct partition_session *
 		return rc;
 	return is_token ? partition_yield_room(partition, session, err)
 			: session_keys_add(&session->keys, key, err);
+}
+
+int partition_pair_insert(struct partition *partition, struct partition_session *session,
+    const struct key_object *public_key, const struct key_object *private_key, struct error *err)
+{
+	/* A half that is a session key might be omitted from the log. */
+	const bool logs_both = partition_logs_key(partition, &public_key->view) &&
+			       partition_logs_key(partition, &private_key->view);
+	const enum key_arrival arrival = logs_both ? KEY_MADE_AS_PAIR : KEY_MADE_HERE;
+	int rc = 0;
+
+	if (logs_both)
+		rc = partition_audit_pair(
+		    partition, session, &public_key->view, &private_key->view, err);
+	if (rc == 0)
+		rc = partition_key_insert(partition, session, public_key, arrival, err);
+	return rc == 0 ? partition_key_insert(partition, session, private_key, arrival, err) : rc;
 }

@@ -22,13 +22,9 @@ static int read_event(
 	return rc ? rc : sql_enum(s, 4, INT_MAX, &word->opcode, err);
 }
 
-/*
- * An SQL fragment that selects the last successful event in each group. The caller appends the
- * GROUP BY clause.
- */
-#define LAST_FROM                                                                                  \
-	", partition, number, opcode FROM audit WHERE number IN (SELECT max(number) FROM audit"    \
-	" WHERE (?1 >> CAST(opcode AS INTEGER)) & 1 = 1 AND response = 0"                          \
+/* An SQL fragment that selects the cluster's successful events that have one of the opcodes. */
+#define FROM_MATCHING                                                                              \
+	" FROM audit WHERE (?1 >> CAST(opcode AS INTEGER)) & 1 = 1 AND response = 0"               \
 	" AND partition IN (SELECT others.partition FROM audit_stream AS own"                      \
 	" JOIN audit_stream AS others USING (cluster_id) WHERE own.partition = ?2)"
 
@@ -51,21 +47,22 @@ int store_audit_words_of_users(struct store *store, int64_t partition, uint64_t 
     struct audit_words *words, struct error *err)
 {
 	return list_events(store,
-	    "SELECT username, 0" LAST_FROM " GROUP BY username, partition)"
+	    "SELECT username, 0, partition, number, opcode FROM audit"
+	    " WHERE number IN (SELECT max(number)" FROM_MATCHING " GROUP BY username, partition)"
 	    " ORDER BY username, partition",
 	    partition, opcodes, words, err);
 }
 
-/*
- * An audit event sets only one of secret_handle and public_handle, and the other is 0. A bitwise OR
- * of the two columns therefore gives the key's handle.
- */
+/* The generation of a key pair has a handle in both columns, and counts for both keys. */
 int store_audit_words_of_keys(struct store *store, int64_t partition, uint64_t opcodes,
     struct audit_words *words, struct error *err)
 {
 	return list_events(store,
-	    "SELECT '', secret_handle | public_handle" LAST_FROM
-	    " GROUP BY secret_handle | public_handle, partition)"
-	    " ORDER BY secret_handle | public_handle, partition",
+	    "SELECT '', handle, partition, number, opcode FROM audit JOIN"
+	    " (SELECT handle, max(number) AS number FROM"
+	    " (SELECT secret_handle AS handle, partition, number" FROM_MATCHING
+	    " UNION ALL SELECT public_handle, partition, number" FROM_MATCHING ") AS handles"
+	    " WHERE handle != 0 GROUP BY handle, partition) AS latest USING (number)"
+	    " ORDER BY handle, partition",
 	    partition, opcodes, words, err);
 }

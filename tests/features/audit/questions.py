@@ -3,6 +3,7 @@
 
 import re
 
+import auditing
 import lab
 from lab import ADMIN, ALICE, PASSWORD, LabTest
 
@@ -78,6 +79,34 @@ class QuestionsTest(LabTest):
                 --filter key-reference={key} --source-cluster-id {source} --destination-cluster-id {clone}""")
         self.assertEqual(self.actions(source, key), [*creation, "key copied out for replication"])
         self.assertEqual(self.actions(clone, key), ["key replicated"] * 2)
+
+    def test_a_key_pair_is_one_event_in_which_every_reader_sees_both_keys(self):
+        self.estate = self.lab.estate("hsm2m")
+        self.estate.lab_command("set", "journal", "on")
+        made = self.estate.ask("key", "generate-asymmetric-pair", "ec", "--curve", "secp256r1",
+                               "--public-label", "app.pub", "--private-label", "app", as_user=ALICE)
+        public, private = (made[half]["key-reference"] for half in ("public_key", "private_key"))
+        self.assertEqual([event.handles for events in auditing.events_of(self.estate).values() for event in events
+                          if event.opcode == "CN_GENERATE_KEY_PAIR"], [[int(private, 16), int(public, 16)]])
+        for key in public, private, "app.pub", "app":
+            generated, prepared, received = self.lines("--key", key)
+            self.assertIn(f"key pair generated {private} (app) with public key {public} (app.pub)", generated)
+            self.assertIn("new key prepared", prepared)
+            self.assertIn("new key received", received)
+
+        page = self.estate.lab_command("status", "--output", "html").stdout
+        events = [re.sub("<.*?>", " ", row) for row in page.partition('id="events"')[2].split("<tr")[2:4]]
+        for event, key in zip(events, (private, public)):
+            self.assertRegex(event, rf"(?s)key generated.*{key}.* ok ")
+        self.assertEqual(len(events), 2)
+
+        # The report shows the labels that the keys had when they were generated.
+        self.estate.ask("key", "set-attribute", "--filter", "attr.label=app", "--name", "label", "--value", "new",
+                        as_user=ALICE)
+        changes, = (command["changes"] for command in self.estate.lab_command("report").data["commands"]
+                    if "generate-asymmetric-pair" in command["line"])
+        self.assertEqual([(change["name"], change["label"], change["hsms"]) for change in changes],
+                         [(public, "app.pub", 2), (private, "app", 2)])
 
     def test_a_name_finds_a_deleted_cluster_unless_another_cluster_has_the_name(self):
         for user in "first", "second":

@@ -322,12 +322,24 @@ END_TEST
 
 START_TEST(both_halves_of_a_pair_are_written_down)
 {
+	struct audit_words words;
+
 	make_ec(&alice, CURVE_SECP256R1, 200, NULL, NULL);
-	next_of_key(AUDIT_GENERATE_KEY_PAIR, "alice", 0, 200);
+	next_of_key(AUDIT_GENERATE_KEY_PAIR, "alice", 201, 200);
 	next_of_key(AUDIT_EXTRACT_MASKED_OBJECT, "alice", 0, 200);
-	next_of_key(AUDIT_GENERATE_KEY_PAIR, "alice", 201, 0);
 	next_of_key(AUDIT_EXTRACT_MASKED_OBJECT, "alice", 201, 0);
 	nothing_more();
+
+	/* The event remains the latest one for the half that isn't deleted. */
+	succeed(partition_key_delete(&hsm, &alice, 201, &err));
+	succeed(store_audit_words_of_keys(store, hsm.row.id,
+	    AUDIT_KEY_ARRIVALS | AUDIT_BIT(AUDIT_TOMBSTONE_OBJECT), &words, &err));
+	ck_assert_uint_eq(words.count, 2);
+	ck_assert_uint_eq(words.items[0].handle, 200);
+	ck_assert_int_eq(words.items[0].opcode, AUDIT_GENERATE_KEY_PAIR);
+	ck_assert_uint_eq(words.items[1].handle, 201);
+	ck_assert_int_eq(words.items[1].opcode, AUDIT_TOMBSTONE_OBJECT);
+	free(words.items);
 }
 END_TEST
 

@@ -181,22 +181,49 @@ static size_t gather_change(struct audit_row *rows, size_t count)
 	return n;
 }
 
+/*
+ * Gives each half of a generated key pair its own row, because the other HSMs log the halves
+ * separately. The rows remain sorted, newest first.
+ */
+static int split_pairs(struct audit_row **rows, size_t *count, struct error *err)
+{
+	struct audit_row *split = calloc(2 * *count + 1, sizeof(*split));
+	size_t n_split = 0;
+
+	if (!split)
+		return error_raise(err, ERR_MEMORY);
+	for (size_t i = 0; i < *count; i++) {
+		struct audit_row parts[2];
+
+		for (size_t j = audit_split(&(*rows)[i], parts); j > 0; j--)
+			split[n_split++] = parts[j - 1];
+	}
+	free(*rows);
+	*rows = split;
+	*count = n_split;
+	return 0;
+}
+
 static int add_audit_events(struct collector *collector, struct recent *recent, struct error *err)
 {
 	struct audit_reader reader = {.store = collector->store};
 	struct audit_row *rows = NULL;
 	uint64_t changes = 0;
 	size_t count = 0;
+	bool has_unread;
 	int rc;
 
 	for (int opcode = 0; opcode < AUDIT_OPCODES; opcode++)
 		changes |= audit_opcode_change(opcode) ? AUDIT_BIT(opcode) : 0;
 	rc = store_audit_latest(collector->store, changes, AUDIT_ROWS_MAX, &rows, &count, err);
+	has_unread = count == AUDIT_ROWS_MAX;
+	if (rc == 0)
+		rc = split_pairs(&rows, &count, err);
 	for (size_t at = 0, n; rc == 0 && at < count && recent->count <= recent->most; at += n) {
 		n = gather_change(rows + at, count - at);
 		rc = add_change(collector->status, &reader, rows + at, n, recent, err);
 	}
-	add_recent(collector->status, recent, count == AUDIT_ROWS_MAX);
+	add_recent(collector->status, recent, has_unread);
 	audit_reader_done(&reader);
 	free(rows);
 	return rc;
