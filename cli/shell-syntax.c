@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/files.h"
+#include "base/quoted.h"
 #include "base/text.h"
 #include "cli/parse.h"
 #include "cli/resolve.h"
@@ -184,29 +185,47 @@ static void advise_wrong_path(const char *path, struct error *err)
 	free(absolute);
 }
 
-/*
- * Adds a hint for a path that starts with file:// or fileb://, which only the AWS CLI supports. The
- * suggested path has any leading ~ expanded.
- */
+/* Appends a path as an argument that is ready to paste, with any leading ~ or $HOME expanded. */
+static void append_full_path(struct bytes *argument, const char *path)
+{
+	const char *home = getenv("HOME");
+	const char *after_home = home ? shell_syntax_after_home(path) : NULL;
+	struct bytes full = BYTES_INIT;
+
+	bytes_append_format(&full, "%s%s", after_home ? home : "", after_home ? after_home : path);
+	quoted_append_word(argument, bytes_text(&full));
+	bytes_done(&full);
+}
+
+/* Adds a hint for a path that starts with file:// or fileb://, which only the AWS CLI supports. */
 static void advise_prefix(const char *path, struct error *err)
 {
-	const char *rest = strstr(path, "//") + 2, *home = getenv("HOME");
-	const char *after_home = home ? shell_syntax_after_home(rest) : NULL;
+	const char *rest = strstr(path, "//") + 2;
+	struct bytes argument = BYTES_INIT;
 
+	append_full_path(&argument, rest);
 	error_advise(err,
-	    "Only the AWS CLI uses the %.*s prefix. Remove it, and specify just the path: %s%s",
-	    (int)(rest - path), path, after_home ? home : "", after_home ? after_home : rest);
+	    "Only the AWS CLI uses the %.*s prefix. Remove it, and specify just the path: %s",
+	    (int)(rest - path), path, bytes_text(&argument));
+	bytes_done(&argument);
+}
+
+static void advise_home(const char *path, struct error *err)
+{
+	struct bytes argument = BYTES_INIT;
+
+	append_full_path(&argument, path);
+	error_advise(err,
+	    "%.*s is not expanded here, because only a shell does that. Use the full path "
+	    "instead: %s",
+	    (int)strcspn(path, "/"), path, bytes_text(&argument));
+	bytes_done(&argument);
 }
 
 static void advise_path(const char *path, struct error *err)
 {
-	const char *home = getenv("HOME"), *after_home = shell_syntax_after_home(path);
-
-	if (after_home && home)
-		error_advise(err,
-		    "%.*s is not expanded here, because only a shell does that. Use the full path "
-		    "instead: %s%s",
-		    (int)(after_home - path), path, home, after_home);
+	if (shell_syntax_after_home(path) && getenv("HOME"))
+		advise_home(path, err);
 	else if (*path == '~' || *path == '$')
 		error_advise(err, "~ and environment variables are not expanded here, because only "
 				  "a shell does that. Use the full path instead.");

@@ -73,6 +73,18 @@ int load_with_coverage(struct connection *connection, const struct selected_key 
 	return rc;
 }
 
+void advise_missing_copy(const struct connection *connection, struct error *err)
+{
+	struct error advice = ERROR_INIT;
+
+	error_advise(&advice,
+	    " The cluster usually copies a missing token key within a few minutes, but not to an "
+	    "HSM that lacks one of the key's users or has deleted the key. Run 'localhsm check "
+	    "--cluster-id %s' to see the cause and the repair.",
+	    connection_cluster_id(connection));
+	error_add_hint_of(err, &advice);
+}
+
 int check_synchronized(
     const struct connection *connection, const struct selected_key *key, struct error *err)
 {
@@ -87,14 +99,14 @@ int check_synchronized(
 	if (rc != 0 || same)
 		return rc;
 	rc = error_raise(err, ERR_KEY_NOT_SYNCHRONIZED);
-	if (i > 1)
+	if (i > 1) {
 		error_advise(err, "The key differs between %s and %s. ", links[0].hsm.hsm_id,
 		    links[i - 1].hsm.hsm_id);
-	else
-		error_advise(err,
-		    "The key was not found on %s. Wait until it is copied to all "
-		    "HSMs.",
+		error_add_hint(err, error_hint(ERR_KEY_NOT_SYNCHRONIZED));
+	} else {
+		error_advise(err, "The key was not found on %s.",
 		    connection_name_hsms(connection, ~key->holders).list);
-	error_add_hint(err, i > 1 ? error_hint(ERR_KEY_NOT_SYNCHRONIZED) : "");
+		advise_missing_copy(connection, err);
+	}
 	return rc;
 }

@@ -752,6 +752,8 @@ void set_coverage(struct key_view *view, bool is_everywhere);
  */
 MUST_CHECK int load_with_coverage(struct connection *connection, const struct selected_key *key,
     struct key_object *object, struct error *err);
+/* Appends advice to the hint of an error that occurred because some HSMs lack a token key. */
+void advise_missing_copy(const struct connection *connection, struct error *err);
 /* Returns ERR_KEY_NOT_SYNCHRONIZED if a token key is missing on an HSM or differs between HSMs. */
 MUST_CHECK int check_synchronized(
     const struct connection *connection, const struct selected_key *key, struct error *err);

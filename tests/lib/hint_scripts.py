@@ -15,6 +15,7 @@ lines() { printf '%s\n' "$@"; }
 session() { lines "$@" | cloudhsm-cli interactive; }
 admin() { CLOUDHSM_ROLE=admin CLOUDHSM_PIN=admin:$P cloudhsm-cli "$@"; }
 alice() { CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=alice:$P cloudhsm-cli "$@"; }
+frank() { CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=frank:$P cloudhsm-cli "$@"; }
 replicate() {
     DESTINATION_CLOUDHSM_ROLE=$1 DESTINATION_CLOUDHSM_PIN=$2:$P CLOUDHSM_ROLE=$1 CLOUDHSM_PIN=$2:$P \
         cloudhsm-cli "${@:3}" --source-cluster-id $source --destination-cluster-id $destination
@@ -40,6 +41,14 @@ follow() {
     sed -nE 's/^(Error|Hint)://p' refusal.err | grep -oP " '\K(configure-|localhsm )[^']*" | sed "${1-}" >advised
     test -s advised
     bash -e advised
+}
+# hinted PROGRAM: prints the commands that the hint in refusal.out quotes, if they start with PROGRAM.
+hinted() { grep '"hint"' refusal.out | grep -oP " '\K$1 [^']*"; }
+# repair WORDS ROLE NAME: runs the check that the hint quotes, and then, as that user, the repair that contains WORDS.
+repair() {
+    $(hinted localhsm) --fail-on never >check.json
+    jq -er --arg words "$1" '.data.findings[].command // empty | select(contains($words))' check.json >advised
+    sed "s/user create/& --password $P/" advised | CLOUDHSM_ROLE=$2 CLOUDHSM_PIN=$3:$P bash -e
 }
 # change_mfa KEY COMMAND: officer1 gets a second factor.
 change_mfa() {
@@ -101,6 +110,10 @@ UNLOCK = 'co "changePswd CU alice $P" y'
 REGISTER_ANCHOR = "admin cluster mtls register-trust-anchor --path second.crt"
 STRICT = "alice key generate-symmetric generic-secret --label k --key-length-bytes 8"
 AES = "alice key generate-symmetric aes --label k --key-length-bytes 16"
+DELETE = "alice key delete --filter attr.label=k"
+FRANK = "--username frank --role crypto-user --password $P"
+FRANKS_KEY = "frank key generate-symmetric aes --label franks --key-length-bytes 16"
+REPLICATE_FRANKS_KEY = "replicate admin admin key replicate --filter attr.label=franks"
 COMPARE = "localhsm compare --source-cluster-id $source --destination-cluster-id $destination >compared || :"
 JCE_CONFIG = "$LOCALHSM_CLIENT/etc/cloudhsm-jce.cfg"
 USERS = "cloudhsm-cli user list --cluster-id $source"
@@ -250,9 +263,51 @@ SCRIPTS = {
         kmu findKey""", quotes=False),
     "LUNA_MISSING of a client": Script("luna", "", "lunash client show -client nobody", "lunash client list"),
     "USER_REPLICATE_FAILED for another user": Script(
-        "clones", """for id in $source $destination; do
-            admin user create --username frank --role crypto-user --password $id --cluster-id $id
-        done""", "replicate_frank", f"{COMPARE}; grep frank compared"),
+        "clones", f"admin user create {FRANK} --cluster-id $source\n"
+        f"admin user create {FRANK.replace('crypto-user', 'admin')} --cluster-id $destination",
+        "replicate_frank", f"{COMPARE}; grep frank compared"),
+    "USER_REPLICATE_FAILED for another password hash": Script(
+        "clones", f"for id in $source $destination; do admin user create {FRANK} --cluster-id $id; done\n"
+        f"{FRANKS_KEY} --cluster-id $source", "replicate_frank",
+        "grep 'only the password hashes differ' refusal.out\n"
+        "replicate crypto-user frank key replicate --filter attr.label=franks", quotes=False),
+    "USER_REPLICATE_FAILED toward hsm1.medium": Script(
+        "hsm1_clones", f"read source destination <<<\"$destination $source\"\n"
+        f"admin user create {FRANK} --cluster-id $source; {FRANKS_KEY} --cluster-id $source", "replicate_frank",
+        """CLOUDHSM_ROLE=admin CLOUDHSM_PIN=admin:$P $(hinted cloudhsm-cli) --password $P
+        replicate crypto-user frank key replicate --filter attr.label=franks""", follows=True),
+    "OWNER_MISSING on hsm1.medium": Script(
+        "hsm1_clones", f"read source destination <<<\"$destination $source\"\n"
+        f"admin user create {FRANK} --cluster-id $source; {FRANKS_KEY} --cluster-id $source", REPLICATE_FRANKS_KEY,
+        f"""CLOUDHSM_ROLE=admin CLOUDHSM_PIN=admin:$P $(hinted cloudhsm-cli | sed 's/<USERNAME>/frank/') --password $P
+        {REPLICATE_FRANKS_KEY}""", follows=True),
+    "KEY_NOT_SYNCHRONIZED on an HSM that lacks the owner": Script(
+        "clones", f"""localhsm cloudhsmv2 create-hsm --cluster-id $source --availability-zone us-east-1a
+        lose-hsm $source; admin user create {FRANK} --cluster-id $source; {FRANKS_KEY} --cluster-id $source
+        lose-hsm --mend; admin user create {FRANK} --cluster-id $destination; localhsm clock advance --by 1h""",
+        REPLICATE_FRANKS_KEY,
+        f"repair 'user create --username frank' admin admin; localhsm clock advance --by 5m; {REPLICATE_FRANKS_KEY}",
+        follows=True),
+    "KEY_AVAILABILITY on an HSM that missed the deletion": Script(
+        "hsm2m", f"""localhsm cloudhsmv2 create-hsm --cluster-id $source --availability-zone us-east-1a; {AES}
+        lose-hsm $source; {DELETE}; lose-hsm --mend; localhsm clock advance --by 1h""", DELETE,
+        "repair 'key delete' crypto-user alice; alice key list | jq -e '.data.total_key_count == 0'", follows=True),
+    "KEY_NOT_SINGLE for a key that only its owner can delete": Script(
+        "hsm2m", AES, 'session "${ALICE/alice/bob}" "key delete --filter attr.label=k"',
+        f"grep 'belongs to alice.*delete.*log in as its owner' refusal.out; {DELETE}", quotes=False),
+    "KEY_NOT_SINGLE for a key that its owner can share": Script(
+        "hsm2m", AES + f""" --attributes wrap=true; admin user create {FRANK}; {FRANKS_KEY}
+        wrap() {{ frank key wrap aes-zero-pad --payload-filter attr.label=franks --wrapping-filter attr.label=k; }}""",
+        "wrap", """grep 'have the owner share it' refusal.out
+        alice key share --filter attr.label=k --username frank --role crypto-user; wrap""", quotes=False),
+    "KEY_NOT_OWNER on the destination": Script(
+        "clones", "", """DESTINATION_CLOUDHSM_ROLE=crypto-user DESTINATION_CLOUDHSM_PIN=bob:$P alice key replicate \\
+            --filter attr.label=data --source-cluster-id $source --destination-cluster-id $destination""",
+        "grep 'on each cluster' refusal.out; replicate_key", quotes=False),
+    "ATTRIBUTE_TOKEN in an import": Script(
+        "hsm2m", """openssl genpkey -algorithm ec -pkeyopt ec_paramgen_curve:P-256 | openssl pkey -pubout -out k.pem
+        import() { alice key import pem --path k.pem --label k --key-type-class ec-public "$@"; }""",
+        "import --attributes token=false", "grep 'always creates a token key' refusal.out; import", quotes=False),
     "KEY_NOT_SINGLE in exportPubKey": Script(
         "sdk3", "make_key genECCKeyPair -i 2 -l pair", "kmu exportPubKey -k $key -out public.pem",
         """public=$(kmu findKey -c 2 | grep -oP '^\\s*\\K\\d+(?=\\s*$)')
@@ -302,7 +357,7 @@ SCRIPTS = {
         "grep 'admin has the role admin, not crypto-user' refusal.out", quotes=False),
     "KEY_NOT_OWNER of a sharee": Script(
         "hsm2m", AES + " --share-crypto-users bob", 'session "${ALICE/alice/bob}" "key delete --filter attr.label=k"',
-        "grep 'its owner, alice' refusal.out", quotes=False),
+        f"grep 'its owner, alice' refusal.out; {DELETE}", quotes=False),
     "USER_OWNS_KEYS for an admin": Script(
         "hsm2m", AES, "admin user delete --username alice --role crypto-user",
         "grep 'have alice delete.*keep the keys' refusal.out", quotes=False),
@@ -395,7 +450,7 @@ for tool in "cli", "jce":
 # is either a key of SCRIPTS, or a file under tests/ and a string that locates the test in that file.
 ADVISED = [
     ("advice.c", "is not a clone of", ("terminal/hints.py", "def test_replicate")),
-    ("advice.c", "copy the user with", ("terminal/hints.py", "def test_replicate")),
+    ("advice.c", "create the user with", "OWNER_MISSING on hsm1.medium"),
     ("advice.c", "is already taken", ("terminal/hints.py", "Alice is already taken")),
     ("key.c", "to see your keys", ("terminal/hints.py", "'key list'")),
     ("key.c", "To change that", ("terminal/hints.py", "has wrap=false")),
@@ -429,6 +484,7 @@ ADVISED = [
     ("connect-hints.c", "may differ from the password on", "CREDENTIALS of a user with two passwords"),
     ("connect-hints.c", "also lists clusters", "MANY_CLUSTERS of which one is gone"),
     ("connect-hints.c", "--hsm-ca-cert", ("terminal/next_steps.py", "test_the_certificate_of_the_ca")),
+    ("coverage.c", "to see the cause and the repair", "KEY_NOT_SYNCHRONIZED on an HSM that lacks the owner"),
     ("error.c", "uses logical replication", ("postgres/surroundings.py", "test_a_publication_that_is_newer")),
     ("host.c", "--cluster-id <CLUSTER ID>", "CONFIG_HOSTNAME in the file of a library"),
     ("host.c", "to configure all clusters", "CONFIG_HOSTNAME without a cluster"),
@@ -437,6 +493,8 @@ ADVISED = [
     ("quota.c", "To find unfinished", "LAB at a quota"),
     ("refused.c", "another user's estate", ("robust/set_access.py", "test_a_parent_directory_that_shuts")),
     ("replicate.c", "to see the differences", "USER_REPLICATE_FAILED for another user"),
+    ("replicate.c", "doesn't have this user", "USER_REPLICATE_FAILED toward hsm1.medium"),
+    ("replicate.c", "has no --approval option", ("terminal/hints.py", "def test_missing_user_is_created_with")),
     ("request.c", "an injected fault", ("features/cluster/repairs.py", "has an injected fault")),
     ("user.c", "There is no user", "USER_UNKNOWN as a sharee"),
     ("select.c", "Add an HSM with", "KEY_AVAILABILITY in another region"),

@@ -139,6 +139,14 @@ class QuotedCommandTest(unittest.TestCase):
         pages = [path for path in pathlib.Path(MAN_DIRECTORY).rglob("*.[157]") if path.is_file()]
         self.check([quote for path in pages for quote in quotes_in_page(path)])
 
+    def test_man_pages_that_hints_name_exist(self):
+        pages = {path.name: path for path in pathlib.Path(MAN_DIRECTORY).rglob("*.[157]")}
+        for key, (_, hint) in advice.hints().items():
+            for name, section in re.findall(r"([\w-]+)\((\d)\)", hint):
+                self.assertIn(f"{name}.{section}", pages, key)
+                if key == "APPROVAL_FILE":
+                    self.assertIn("Multi Token File Path", pages[f"{name}.{section}"].read_text(encoding="utf-8"))
+
     def test_usage_errors_are_detected(self):
         for text, count in (("To list them, run 'localhsm status --region'.", 1),
                             ("To list them, run 'localhsm status --region <REGION NAME>'.", 0),

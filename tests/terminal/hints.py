@@ -282,6 +282,40 @@ class HintTest(LabTest):
                      "key wrap aes-zero-pad --payload-filter attr.label=k --wrapping-filter attr.label=w",
                      "--payload-approval", "key-management")
 
+    def test_missing_user_is_created_with_an_approval(self):
+        self.estate = self.lab.estate("quorum")
+        self.must(CLI, [LOGIN_ADMIN, "quorum token-sign set-quorum-value --service user --value 2"], {})
+        self.estate.up("destination", "--clone-of", self.estate.clusters["source"])
+        source, destination = self.fill("--cluster-id {source}"), self.fill("--cluster-id {destination}")
+        self.estate.shell(f"""cloudhsm-cli quorum token-sign set-quorum-value --service user --value 1 {source}
+                          cloudhsm-cli {CREATE.replace("carol", "dave")} {source}""", env=ADMIN)
+        replicate = self.fill("user replicate --username dave --role crypto-user " + REPLICATE)
+        with lab.LiveSession(self.estate, *source.split(), env=DETAIL) as session:
+            for cluster in source, destination:
+                session.must(f"{LOGIN_ADMIN} {cluster}")
+            hint = session.ask(replicate)["error"]["hint"]
+            (_, generate), (_, sign), (_, create) = self.steps_of(hint, CLI, {"<FILE>": "token"})
+            session.must(generate)
+            self.estate.shell(f"{sign} --key admin.key; {sign} --key officer1.key")
+            session.must(create)
+            session.must(f"logout {destination}")
+            session.must(f"{LOGIN_ALICE.replace('alice', 'dave')} {destination}")
+
+    def test_key_is_shared_with_another_user_before_it_is_unshared(self):
+        self.estate = self.lab.estate("quorum")
+        sharing = "key {} --filter attr.label=k --username {} --role crypto-user --approval token".format
+        with lab.LiveSession(self.estate, env=DETAIL) as session:
+            def approved(line):
+                session.must("quorum token-sign generate --service key-management --filter attr.label=k --token token")
+                self.estate.shell("localhsm approve token --key alice.key; localhsm approve token --key bob.key")
+                return session.ask(line)
+
+            session.must(LOGIN_ALICE)
+            session.must(AES + " --share-crypto-users bob --manage-key-quorum-value 2 --use-key-quorum-value 2")
+            self.assertIn("share the key with another", approved(sharing("unshare", "bob"))["error"]["hint"])
+            for line in sharing("share", "carol"), sharing("unshare", "bob"):
+                self.assertEqual(approved(line)["error_code"], 0, line)
+
     def test_hints_under_the_alternatives_of_quorum_guesses_can_be_followed(self):
         self.estate = self.lab.estate("quorum")
         set_value = "quorum token-sign set-quorum-value --service {} --value {}".format
@@ -503,6 +537,20 @@ class ProcedureTest(LabTest):
         self.hint(CREATE.replace(PASSWORD, "short"), "8 to 32")
         self.hint(CREATE.replace(PASSWORD, "with:a-colon"), "without a colon")
         self.hint(CREATE.replace("carol", "carol.b"), "underscores")
+
+    def test_paths_with_spaces_can_be_pasted(self):
+        self.start("hsm2m")
+        self.session.must("key generate-asymmetric-pair ec --curve secp256r1 --public-label p --private-label s "
+                          "--private-attributes sign=true")
+        self.estate.write("bob's message", "hello")
+        sign = "crypto sign ecdsa --hash-function sha256 --key-filter attr.label=s "
+        for mistake, pattern in (("--data-path \"~/bob's message\"", "instead: (.*)"),
+                                 ("--data-path \"fileb://bob's message\"", "just the path: (.*)"),
+                                 ("--data \"bob's message\"", "use --data-path (.*) instead"),
+                                 ("--data \"file://~/bob's message\"", "use --data-path (.*) instead")):
+            line = sign + "--data-path " + re.search(pattern, self.hint(sign + mistake))[1]
+            self.session.must(line)
+            self.estate.shell("cloudhsm-cli " + line, env=ALICE)
 
     def test_import_wrap_and_unwrap(self):
         self.start("hsm2m")
@@ -753,8 +801,7 @@ class ProcedureTest(LabTest):
             alice key generate-symmetric aes --label shared --key-length-bytes 16 --share-crypto-users frank \
                 --cluster-id $source
             shared() { replicate crypto-user alice key replicate --filter attr.label=shared; }
-            export DESTINATION_CLOUDHSM_ROLE=admin DESTINATION_CLOUDHSM_PIN=admin:$P
-            admin $(shared | quoted | sed 's/^cloudhsm-cli//; s/<USERNAME>/frank/') >&2
+            admin $(shared | quoted | sed 's/^cloudhsm-cli//; s/<USERNAME>/frank/') --password $P >&2
             shared"""
         self.estate.shell(script, env={**DETAIL, **self.estate.clusters})
 

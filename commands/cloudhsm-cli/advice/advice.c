@@ -50,10 +50,11 @@ static void advise_taken_name(const struct args *args, struct error *err)
 static void advise_missing_user(const struct args *args, struct error *err)
 {
 	error_advise(err,
-	    "Log in to both clusters as an admin, and copy the user with '{cli}user replicate "
-	    "--username <USERNAME> --role crypto-user --source-cluster-id %s "
-	    "--destination-cluster-id %s'.",
-	    value_of(args, "source-cluster-id"), value_of(args, "destination-cluster-id"));
+	    "Log in to the destination cluster as an admin, and create the user with '{cli}user "
+	    "create --username <USERNAME> --role crypto-user --cluster-id %s'. If that cluster "
+	    "requires quorum approval to create users, run the command in an interactive session "
+	    "with --approval.",
+	    value_of(args, "destination-cluster-id"));
 }
 
 static void advise_imported_type(const struct args *args, struct error *err)
@@ -176,6 +177,9 @@ static bool advise_about_arguments(const struct args *args, struct error *err)
 		advise_new_attributes(args, err);
 	else if (imports && err->code == ERR_KEY_TYPE_MISMATCH)
 		advise_imported_type(args, err);
+	else if (imports && err->code == ERR_ATTRIBUTE_TOKEN)
+		error_advise(
+		    err, "Omit the token attribute. This command always creates a token key.");
 	else if (imports && err->code == ERR_KEY_SIZE)
 		error_advise(err,
 		    "The HSM doesn't support the size of the key in %s. Use a 2048-bit, 3072-bit, "

@@ -13,8 +13,10 @@
 #include "base/quoted.h"
 #include "base/text.h"
 #include "cli/args.h"
+#include "commands/common/aws-path.h"
 
 #include <ctype.h>
+#include <stdlib.h>
 
 /*
  * The minimum length at which input can be identified as text. Shorter binary data could consist
@@ -187,6 +189,22 @@ static bool advise_format(const struct input *input, struct error *err)
 	return true;
 }
 
+/* In a file:// or fileb:// URL, the AWS CLI expands ~ and variables, so the hint does too. */
+static void advise_path_as_value(const char *option, const char *value, struct error *err)
+{
+	const char *scheme_end = strstr(value, "://");
+	char *expanded = scheme_end ? aws_path_expand(scheme_end + 3) : NULL;
+	const char *path = expanded ? expanded : value;
+	struct bytes argument = BYTES_INIT;
+
+	quoted_append_word(&argument, path);
+	error_advise(err,
+	    "--%s takes base64 text, not a file. To read a file, use --%s-path %s%s instead.",
+	    option, option, *path == '-' ? "./" : "", bytes_text(&argument));
+	bytes_done(&argument);
+	free(expanded);
+}
+
 void advise_base64(const struct args *args, struct error *err)
 {
 	const char *data = args_text_by_name(args, "data");
@@ -196,9 +214,7 @@ void advise_base64(const struct args *args, struct error *err)
 	if (!value)
 		return;
 	if (file_exists(value) || starts_with(value, "file://") || starts_with(value, "fileb://"))
-		error_advise(err,
-		    "--%s takes base64 text, not a file. To read a file, use --%s-path %s instead.",
-		    option, option, strstr(value, "://") ? strstr(value, "://") + 3 : value);
+		advise_path_as_value(option, value, err);
 	else if (strlen(value) >= ENCODED_LENGTH_MIN && is_base64url(value))
 		error_advise(err,
 		    "The value of --%s is in URL-safe base64, as in a JWT. Replace each - with + "

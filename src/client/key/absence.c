@@ -198,7 +198,9 @@ static bool search_own_cluster(
 			   "that HSM");
 	} else if (cause[0] == '\0') {
 		(void)snprintf(cause, CAUSE_SIZE,
-		    "%s belongs to %s, and is not shared with %s. Ask the owner to share it.",
+		    "%s belongs to %s, and is not shared with %s. To change, share, delete, "
+		    "export, wrap, or replicate the key, log in as its owner. To use the key in "
+		    "other ways, have the owner share it.",
 		    key.name, key.owner, connection->username);
 	}
 	return true;

@@ -197,10 +197,10 @@ int check_usable(struct connection *connection, const struct selected_key *key, 
 	rc = error_raise(err, ERR_KEY_AVAILABILITY);
 	error_advise(err,
 	    "Key 0x%016" PRIx64
-	    " is available only on %s. If the other HSMs are missing the key, it is copied to "
-	    "them within a few minutes. Otherwise, the key isn't shared with you on those HSMs, "
-	    "or you aren't logged in to them.",
+	    " is available only on %s. On the other HSMs, the key is missing or isn't shared with "
+	    "you, or you aren't logged in.",
 	    key->handle, holder_of(connection, &all)->hsm.hsm_id);
+	advise_missing_copy(connection, err);
 	return rc;
 }
 

@@ -23,16 +23,16 @@ static int refuse_apart(struct connection *connection, const struct selected_key
 {
 	int rc = error_raise(err, ERR_KEY_NOT_SYNCHRONIZED);
 
-	if (a->version == 0 && b->version == 0)
+	if (a->version == 0 && b->version == 0) {
 		error_advise(err,
 		    "One session key is on %s, and the other on %s. A session key exists only "
 		    "on the HSM that created it. Create the older key again, or use a token key.",
 		    holder_of(connection, a)->hsm.hsm_id, holder_of(connection, b)->hsm.hsm_id);
-	else if (a->version == 0 || b->version == 0)
-		error_advise(err,
-		    "The session key is on %s, which does not have the token key. Wait until the "
-		    "token key is copied to that HSM.",
+	} else if (a->version == 0 || b->version == 0) {
+		error_advise(err, "The session key is on %s, which does not have the token key.",
 		    holder_of(connection, a->version == 0 ? a : b)->hsm.hsm_id);
+		advise_missing_copy(connection, err);
+	}
 	return rc;
 }
 

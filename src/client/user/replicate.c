@@ -113,13 +113,37 @@ static int insert_each(struct hsm_link *link, void *context, struct error *err)
 	return rc;
 }
 
-static int tell(const struct insertion *insertion, const struct fan_out *fan_out, struct error *err)
+/* If the destination accepts no copy of the user, suggests creating the user there instead. */
+static void advise_creation(const char *cluster_id, const struct user_row *user, struct error *err)
+{
+	if (err->code == ERR_QUORUM_REQUIRED)
+		error_advise(err,
+		    "This command has no --approval option, so create the user instead. In an "
+		    "interactive session, log in to the destination cluster as an admin, and run "
+		    "'quorum token-sign generate --service user --token <FILE> --cluster-id %s'. "
+		    "Suspend the session with Ctrl-Z, and sign the token with 'localhsm approve "
+		    "<FILE>'. Then resume the session with fg, and run 'user create --username %s "
+		    "--role %s --approval <FILE> --cluster-id %s'.",
+		    cluster_id, user->name, user_role_name(user->role), cluster_id);
+	else if (err->code == ERR_POLICY)
+		error_advise(err,
+		    "If the destination cluster doesn't have this user, create the user with "
+		    "'{cli}user create --username %s --role %s --cluster-id %s'.",
+		    user->name, user_role_name(user->role), cluster_id);
+}
+
+static int tell(const char *cluster_id, struct insertion *insertion, const struct fan_out *fan_out,
+    struct error *err)
 {
 	const size_t asked = fan_out->asked;
 	char refused[24], connections[24];
 
-	if (insertion->reason != ERR_OK)
-		return error_raise(err, insertion->reason);
+	if (insertion->reason != ERR_OK) {
+		error_raise(err, insertion->reason);
+		advise_creation(cluster_id, &insertion->copy->row, err);
+		return (int)err->code;
+	}
+	advise_creation(cluster_id, &insertion->copy->row, &insertion->first);
 	snprintf(refused, sizeof(refused), "%zu", asked - fan_out->accepted);
 	snprintf(connections, sizeof(connections), "%zu", asked);
 	error_raise(err, ERR_USER_REPLICATE_FAILED, refused, connections);
@@ -144,7 +168,7 @@ static int insert(struct connection *destination, const struct user_copy *copy,
 		return rc;
 	if (rc && insertion.refused && (fan_out.committed || !fan_out.accepted) &&
 	    !error_is_fault((enum error_code)rc))
-		rc = tell(&insertion, &fan_out, err);
+		rc = tell(connection_cluster_id(destination), &insertion, &fan_out, err);
 	if (rc)
 		return rc;
 	user_view_of(&copy->row, fan_out.accepted == destination->n_hsms, user);

@@ -142,6 +142,15 @@ int partition_apply_unshare(struct key_object *key, const char *username, struct
 		return error_raise(err, ERR_SHARE_NOT_SHARED);
 	key_object_remove_sharee(key, username);
 	rc = partition_check_quorum_values(key, err);
+	if (rc == ERR_QUORUM_VALUE && key->view.n_sharees + 1 < KEY_SHAREES_MAX)
+		error_advise(err,
+		    "Without user %s, too few users would remain to meet the key's quorum. First "
+		    "share the key with another crypto user.",
+		    username);
+	else if (rc == ERR_QUORUM_VALUE)
+		error_advise(err,
+		    "The key's quorum requires the maximum number of users, so you can't remove "
+		    "or replace any of them. Create a new key instead.");
 	if (rc == 0 || guess_holds(GUESS_UNSHARE_QUORUM))
 		return rc;
 	error_clear(err);

@@ -116,9 +116,17 @@ static int refuse_other(
 	if (same_attributes(standing, copy) && !guess_holds(GUESS_REPLICATE_OTHER_PASSWORD))
 		return 0;
 	rc = error_raise(err, ERR_USER_EXISTS);
-	error_advise(err,
-	    "The destination has this user with a different role, password, or public key. Run "
-	    "'localhsm compare' to see the differences.");
+	if (same_attributes(standing, copy))
+		error_advise(err,
+		    "The destination already has this user, and only the password hashes differ. "
+		    "Even the same password has a different hash each time that it is set. If the "
+		    "user can log in to the destination, you don't need to copy the user. "
+		    "Otherwise, set the user's password there.");
+	else
+		error_advise(err,
+		    "The destination has a user with this name, but with different properties, "
+		    "such as the role or the signing key. Run 'localhsm compare' to see the "
+		    "differences.");
 	return rc;
 }
 

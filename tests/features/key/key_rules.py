@@ -16,7 +16,7 @@ ID_MAX, LABEL_MAX = 128, 127
 USERS = ("alice", "bob")
 HASH_BYTES = {"sha1": 20, "sha224": 28, "sha256": 32, "sha384": 48, "sha512": 64}
 
-NOT_OWNER = "User is not the owner of the key"
+NOT_OWNER = "The current user does not have adequate key permissions to perform the key operation"
 NOT_EXTRACTABLE = "Key is not extractable"
 NOT_DESTROYABLE = "Key is not destroyable"
 NOT_MODIFIABLE = "Key is not modifiable"
