@@ -12,6 +12,8 @@ from endpoint_case import EndpointTest
 from lab import ADMIN, LiveSession
 
 PASSWORD = "kmsPswd123"
+NO_HSMS = ("This KMS key is in an AWS CloudHSM cluster that does not contain any HSMs. The cluster must have at least "
+           "one HSM. Add at least one HSM to the cluster and try the request again.")
 
 
 class KeyStoreCase(EndpointTest):
@@ -78,6 +80,12 @@ class ShrinkingClusterTest(KeyStoreCase):
             self.kms.encrypt(KeyId=key, Plaintext=b"x")
             control.delete_hsm(ClusterId=self.cluster, HsmId=hsm["HsmId"])
             self.refused("CloudHsmClusterInvalidConfigurationException", "2 zones", self.make_key, store=store)
+        # The first request finds the server's connection to the cluster broken, and the second has no connection.
+        for _ in range(2):
+            self.refused("KMSInvalidStateException", NO_HSMS, self.kms.encrypt, KeyId=key, Plaintext=b"x")
+        hsm = control.create_hsm(ClusterId=self.cluster, AvailabilityZone="us-east-1a")["Hsm"]
+        self.kms.encrypt(KeyId=key, Plaintext=b"x")
+        control.delete_hsm(ClusterId=self.cluster, HsmId=hsm["HsmId"])
         self.kms.disconnect_custom_key_store(CustomKeyStoreId=store)
         self.assertEqual(("FAILED", "INSUFFICIENT_CLOUDHSM_HSMS"), self.connect(store))
         control.delete_cluster(ClusterId=self.cluster)

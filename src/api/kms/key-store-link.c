@@ -127,7 +127,7 @@ static int configure(
 		rc = error_raisef(
 		    err, ERR_KMS_CLUSTER_MISSING, "Cluster %s was deleted.", row->cluster_id);
 	if (rc == 0 && count == 0)
-		rc = error_raise(err, ERR_HSM_DISCONNECTED);
+		rc = error_raise(err, ERR_KMS_CLUSTER_HSMS, "The cluster has no HSMs.");
 	if (rc == 0)
 		addresses = calloc(count, sizeof(*addresses));
 	if (rc == 0 && !addresses)
@@ -247,7 +247,9 @@ static const char *connection_error_code(int rc)
 {
 	if (rc == ERR_KMS_CLUSTER_MISSING)
 		return "CLUSTER_NOT_FOUND";
-	return rc == ERR_HSM_DISCONNECTED ? "INSUFFICIENT_CLOUDHSM_HSMS" : "INTERNAL_ERROR";
+	if (rc == ERR_KMS_CLUSTER_HSMS || rc == ERR_HSM_DISCONNECTED)
+		return "INSUFFICIENT_CLOUDHSM_HSMS";
+	return "INTERNAL_ERROR";
 }
 
 /* Changes the kmsuser password to a random value that only KMS knows. */
@@ -331,6 +333,11 @@ static int refuse(const struct kms_key *key, struct error *err)
 
 	if (is_local_fault(err->code))
 		return (int)err->code;
+	if (err->code == ERR_KMS_CLUSTER_HSMS)
+		return error_raise_known(err, ERR_KMS_STATE,
+		    "This KMS key is in an AWS CloudHSM cluster that does not contain any HSMs. "
+		    "The cluster must have at least one HSM. Add at least one HSM to the cluster "
+		    "and try the request again.");
 	kms_arn(key, arn);
 	return error_raisef(err, ERR_KMS_STATE, "%s is unavailable: %s", arn, err->text);
 }
@@ -366,8 +373,10 @@ static int get_connection(struct estate *estate, const struct key_store *row,
 		if (rc == 0 && connection_role(*connection) != ROLE_NONE)
 			return 0;
 		key_store_disconnect(estate, row->id);
-		if (rc != 0)
+		/* If no HSM responded, a new link shows whether the cluster still has any. */
+		if (rc != 0 && rc != ERR_HSM_DISCONNECTED)
 			return rc;
+		error_clear(err);
 	}
 	rc = open_link(estate, row, &link, err);
 	if (rc == 0)

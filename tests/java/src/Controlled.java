@@ -91,10 +91,11 @@ class Controlled extends Program {
         for (Key key : cached) {
             same(16, mac(hsm(), "AESCMAC", key, DATA).length);
         }
-        refused(KeyUsageException.class, "at least 2 HSMs", () -> store.getKey("by label", null));
-        refused(KeyUsageException.class, "at least 2 HSMs", () -> store.getEntry("by label", null));
-        refused(KeyUsageException.class, "at least 2 HSMs", () -> store.getKey(attributes));
-        refused(KeyUsageException.class, "at least 2 HSMs", () -> store.getKeys(attributes));
+        String unavailable = "Key does not meet the availability requirements";
+        refused(KeyUsageException.class, unavailable, () -> store.getKey("by label", null));
+        refused(KeyUsageException.class, unavailable, () -> store.getEntry("by label", null));
+        refused(KeyUsageException.class, unavailable, () -> store.getKey(attributes));
+        refused(KeyUsageException.class, unavailable, () -> store.getKeys(attributes));
         // The sample covers only lookups.
         refused(InternalException.class, "at least 2 HSMs", store::aliases);
         refused(InternalException.class, "at least 2 HSMs", () -> aes("new", true));

@@ -132,12 +132,13 @@ public final class Refusal extends Exception {
 
     /**
      * Returns the exception for a failed key lookup. According to the JCE sample KeyCacheExampleRunner, a lookup that
-     * fails the key availability check throws the same class as a deleted key does.
+     * fails the key availability check throws the same class as a deleted key does. The message comes from a user's
+     * report, which shows InternalException instead. See the guess JCE_LOOKUP_EXCEPTION.
      */
     public static RuntimeException forLookup(InternalException thrown) {
         Refusal refusal = of(thrown);
         return refusal.code.equals("KEY_AVAILABILITY")
-                ? refusal.asCauseOf(new KeyUsageException(thrown.getMessage())) : thrown;
+                ? refusal.asCauseOf(new KeyUsageException("Key does not meet the availability requirements")) : thrown;
     }
 
     /** Returns the exception that a key store throws if no user is logged in. */
