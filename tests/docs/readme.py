@@ -44,8 +44,7 @@ def figure_faults():
     examples = (" ".join(markdown.read(path).replace("#", "").split())
                 for path in glob.glob(f"{markdown.ROOT}/scripts/runbooks/*.sh"))
     same, different = count_commands("tests/aws/same.txt"), count_commands("tests/aws/different.txt")
-    wrap_table = markdown.read("tests/interop/README.md").split("begin wrap.py")[1].split("end wrap.py")[0]
-    mechanisms = set(re.findall(r"(?m)^\| ([a-z][\w-]+) \|", wrap_table))
+    mechanisms = set(re.findall(r"(?m)^wrap\.py \| ([\w-]+) \|", markdown.read("tests/interop/expected.txt")))
     figures = (f"run {sum('The example is based on' in text for text in examples)} [procedures]",
                f"in {same} of {same + different} tested command lines", f"All {len(mechanisms)} key wrapping")
     return [f"{README} must say '{words}'" for words in figures if words not in markdown.read(README)]

@@ -1,7 +1,7 @@
-"""What was compared with programs that others wrote, as the tables of README.md in this folder.
+"""Checks that a test made exactly the comparisons that expected.txt lists for it.
 
-A module has one Proof, named as its file. It tells it each comparison that held, and ends in main(), which
-compares what was told with the module's section of README.md. `--update` writes the section anew instead.
+A test module has one Proof, which is named after its file. The module adds each successful comparison, and then calls
+main(), which compares them with the module's rows in expected.txt. With --update, main() rewrites those rows instead.
 """
 
 import os
@@ -11,8 +11,12 @@ import unittest
 
 from lab import OPENSSL_OR_NEWER, openssl_version, version_of
 
-README = os.path.join(os.path.dirname(os.path.abspath(__file__)), "README.md")
-HEAD = ("Mechanism", "Payload", "Stranger", "With", "Compared")
+EXPECTED = os.path.join(os.path.dirname(os.path.abspath(__file__)), "expected.txt")
+
+
+def expected_lines():
+    with open(EXPECTED, encoding="utf-8") as file:
+        return file.read().splitlines()
 
 
 def natural(text):
@@ -58,47 +62,28 @@ class Proof:
         for (mechanism, payload, stranger), (variants, seen) in self.rows.items():
             way = (mechanism, stranger, one_after_another(variants), "; ".join(sorted(seen)))
             together.setdefault(way, set()).add(payload)
-        return {f"| {mechanism} | {'; '.join(sorted(payloads, key=natural))} | {stranger} | {variants} "
-                f"| {seen} |" for (mechanism, stranger, variants, seen), payloads in together.items()}
+        return {" | ".join((self.name, mechanism, "; ".join(sorted(payloads, key=natural)), stranger, variants, seen))
+                for (mechanism, stranger, variants, seen), payloads in together.items()}
 
-    # README.md
-
-    def markers(self):
-        return f"<!-- begin {self.name} -->\n", f"<!-- end {self.name} -->\n"
-
-    def written(self, text):
-        """The rows in the section of the module."""
-        begin, end = self.markers()
-        section = text.partition(begin)[2].partition(end)[0]
-        return {line for line in section.splitlines() if line.startswith("| ")
-                and not line.startswith("| " + HEAD[0])}
-
-    def section(self, rows):
-        begin, end = self.markers()
-        head = "| " + " | ".join(HEAD) + " |\n" + "|---" * len(HEAD) + "|\n"
-        return begin + "\n" + head + "".join(
-            row + "\n" for row in sorted(rows, key=lambda row: list(map(natural, row.split(" | "))))
-        ) + "\n" + end
+    def written(self, lines):
+        """Returns the lines of expected.txt that belong to this module."""
+        return {line for line in lines if line.startswith(f"{self.name} | ")}
 
     def update(self):
-        with open(README, encoding="utf-8") as file:
-            text = file.read()
-        rows = self.lines() | {row for row in self.written(text) if self.is_out_of_reach(row)}
-        begin, end = self.markers()
-        if begin not in text:
-            text = f"{text.rstrip()}\n\n## {self.name}\n\n{begin}{end}"
-        before, _, rest = text.partition(begin)
-        after = rest.partition(end)[2]
-        with open(README + ".new", "w", encoding="utf-8") as file:
-            file.write(before + self.section(rows) + after)
-        os.replace(README + ".new", README)
+        lines = expected_lines()
+        comments = [line for line in lines if line.startswith("#")]
+        outdated = {row for row in self.written(lines) if not self.is_out_of_reach(row)}
+        rows = sorted((set(lines) - set(comments) - outdated) | self.lines(),
+                      key=lambda row: list(map(natural, row.split(" | "))))
+        with open(EXPECTED + ".new", "w", encoding="utf-8") as file:
+            file.writelines(line + "\n" for line in comments + rows)
+        os.replace(EXPECTED + ".new", EXPECTED)
 
     def faults(self):
-        """What README.md says otherwise."""
-        with open(README, encoding="utf-8") as file:
-            written = self.written(file.read())
+        """Returns the differences between this run and expected.txt."""
+        written = self.written(expected_lines())
         told = self.lines()
-        return ([f"not in the table: {row}" for row in sorted(told - written)] +
+        return ([f"not expected: {row}" for row in sorted(told - written)] +
                 [f"not seen: {row}" for row in sorted(written - told) if not self.is_out_of_reach(row)])
 
     @staticmethod
@@ -122,6 +107,6 @@ class Proof:
         for fault in faults:
             print(fault, file=sys.stderr)
         if faults:
-            print(f"README.md of tests/interop is behind. To write it anew:\n"
+            print(f"The comparisons differ from tests/interop/expected.txt. If you changed them on purpose, run:\n"
                   f"  python3 tests/interop/{self.name} --update", file=sys.stderr)
         sys.exit(1 if faults else 0)
