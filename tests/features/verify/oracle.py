@@ -178,8 +178,7 @@ class Oracle:
         logs_in, keys = {}, {}
         for name in sorted(roles.keys() & passwords.keys()):
             if roles[name] == "admin":
-                logs_in[name] = any(self.logs_in(cluster, name, passwords[name], with_mfa)
-                                    for with_mfa in (False, True)[:1 + (name in people.KEY_NAMES)])
+                logs_in[name] = self.logs_in(cluster, name, "admin", passwords[name])
                 continue
             keys[name] = self.keys_of(name, passwords[name])
             logs_in[name] = keys[name] is not None
@@ -194,9 +193,19 @@ class Oracle:
         with people.Session(self.copy, cluster) as session:
             assert session.login("admin", "admin") and session.as_admin(line, "user"), line
 
-    def logs_in(self, cluster, admin, password, with_mfa):
+    def logs_in(self, cluster, name, role, password):
         with people.Session(self.copy, cluster) as session:
-            return bool(session.login(admin, "admin", password, with_mfa))
+            return bool(session.login(name, role, password)
+                        or name in people.KEY_NAMES and session.login(name, role, password, with_mfa=True))
+
+    def rejected_logins(self, cluster, credentials):
+        """Tries each (name, role, password) whose user exists on the cluster, and returns the rejected names."""
+        answer = self.use_cluster(cluster) and self.copy.cli("user", "list").answer
+        if not answer or answer["error_code"]:
+            return set()
+        users = {(user["username"], user["role"]) for user in answer["data"]["users"]}
+        return {name for name, role, password in credentials
+                if (name, role) in users and not self.logs_in(cluster, name, role, password)}
 
     def connects(self, cluster, authority):
         self.use_cluster(cluster, lambda entry: people.with_certificate(entry, self.certificates, authority))

@@ -3,8 +3,9 @@
 
 worlds.py generates the scenarios, and oracle.py finds the real damage. The test fails in these cases:
 - False pass: verification passes although the oracle finds damage.
-- False alarm: verification fails although the oracle finds no damage, the plan is up to date, and the user supplied
-  every password. A run that stops before it saves an inventory counts as a failed verification.
+- False alarm: verification fails although the oracle finds no damage, the plan is up to date, the user supplied
+  every password, and the oracle can log in with each one. A rejected login is missing data, so a tool is right not to
+  pass. A run that stops before it saves an inventory counts as a failed verification.
 - Disagreement: migrate.sh and 'localhsm verify' reach different results from the same inventory, or both pass but print
   different key counts.
 
@@ -147,6 +148,23 @@ class VerdictTest(lab.LabTest):
             ("plan", "estate", "--filter", "attr.key-type=aes"), ("restrict_pair", "source", "decrypt", "modifiable"),
             ("run",))))
         self.assertEqual([(verdict.complete, faults_of(verdict)) for verdict in verdicts], [(True, [])])
+
+    def test_verify_may_fail_only_while_the_destination_rejects_a_login(self):
+        world = self.make_world(worlds.Story("clone", "plain", ()))
+        for step in (("delete_user", "source", "officer"), ("plan", "estate"), ("change_password", "officer"),
+                     ("verify",), ("delete_user", "destination", "officer"), ("verify",)):
+            world.take_step(*step)
+        self.assertEqual([(each.complete, each.harm, each.is_fair) for each in world.verdicts],
+                         [(False, [], False), (True, [], True)], [each.output for each in world.verdicts])
+
+    def test_a_run_may_stop_if_the_source_rejects_a_login(self):
+        steps = ("lock_user", "destination", "alice"), ("plan", "lists"), ("run",)
+        world = self.make_world(worlds.Story("in-place", "plain", steps))
+        for step in steps:
+            world.take_step(*step)
+        verdict, = world.verdicts
+        self.assertEqual((verdict.step, world.excuses, faults_of(verdict)), ("stop", set(), []), verdict.output)
+        self.assertEqual(world.rejected_logins(), {world.source: {"alice"}})
 
     def test_results_match_the_oracle_in_two_random_scenarios(self):
         self.check_scenarios(2)

@@ -402,11 +402,15 @@ class World:
     def allow_new_keys(self):
         self.allows_new = True
 
-    def write_lines(self):
-        """Writes the credentials file. Omits excluded users, whose failed logins would make the inventory incomplete.
+    def credentials(self):
+        """Returns each (name, role, password) to log in with. Omits excluded users, whose failed logins would make the
+        inventory incomplete.
         """
-        self.estate.write("people", "".join(f"{self.roles[name]} {name}:{password}\n"
-                                            for name, password in self.lines.items() if name not in self.options))
+        return [(name, self.roles[name], password) for name, password in self.lines.items() if name not in self.options]
+
+    def write_lines(self):
+        self.estate.write("people", "".join(f"{role} {name}:{password}\n"
+                                            for name, role, password in self.credentials()))
 
     def collect(self):
         """Collects an inventory and returns its directory. Reuses the last inventory if nothing has changed since."""
@@ -470,6 +474,7 @@ class World:
 
     def run(self):
         """Runs the runbook. If it declines to change something, runs it again with the options that it suggests."""
+        rejected = self.rejected_logins()
         result, options = self.migrate(), []
         while set(suggested_options(result)) - set(options):
             options += suggested_options(result)
@@ -477,11 +482,12 @@ class World:
         command = re.search("^To verify the migration, run this command: (.*)", result.stdout, re.M)
         if command:
             self.excuses.discard("a run was killed")
-            self.judge("run", result, self.estate.shell(command[1], check=False))
+            self.judge("run", result, self.estate.shell(command[1], check=False), rejected)
         else:
             # The runbook stopped without an inventory. That is valid only if the plan is outdated or an input is
-            # missing.
-            self.verdicts.append(Verdict("stop", result.status, False, [], self.is_fair(), str(result)))
+            # missing. A login that only the destination rejects is no reason to stop.
+            is_fair = self.is_fair() and not rejected[self.source]
+            self.verdicts.append(Verdict("stop", result.status, False, [], is_fair, str(result)))
 
     def kill_run(self, number):
         self.migrate(CALLS=self.estate.write("calls", ""), KILL_PATTERN=CHANGES, KILL_AFTER=str(number))
@@ -491,9 +497,10 @@ class World:
         self.aws("cloudhsmv2", "modify-cluster", "--cluster-id", self.source, "--hsm-type", "hsm2m.medium")
 
     def verify(self):
+        rejected = self.rejected_logins()
         lists = self.collect()
         self.judge("verify", None, self.estate.run("localhsm", "verify", "--plan", "book/plan.json", "--lists", lists,
-                                                   *["--allow-new-keys"] * self.allows_new))
+                                                   *["--allow-new-keys"] * self.allows_new), rejected)
 
     # The following methods use the oracle to determine the correct verification result.
 
@@ -542,14 +549,25 @@ class World:
                          if not (self.allows_new and key in self.late)]
             return harm
 
+    def rejected_logins(self):
+        """Maps each cluster to the users in the credentials file whose logins it rejects.
+
+        A rejected login is missing data, so a tool is right not to pass. Call this before the tool runs, so that a tool
+        that locks a user out can't provide its own excuse.
+        """
+        with oracle.Oracle(self.estate) as truth:
+            return {cluster: truth.rejected_logins(cluster, self.credentials())
+                    for cluster in {self.source, self.cluster("destination")} - {None}}
+
     def is_fair(self):
         return not self.excuses and self.lines == self.passwords
 
-    def judge(self, step, run, verification):
+    def judge(self, step, run, verification, rejected):
         counts = run and run.status == verification.status == 0 and re.search(r"^\d+ of \d+ keys? .*", run.stdout, re.M)
         counts_agree = not counts or verification.data["summary"].endswith(": " + counts[0].replace(". ", "; "))
+        is_fair = self.is_fair() and not any(rejected.values())
         self.verdicts.append(Verdict(step, run and run.status, verification.status == 0, self.find_harm(),
-                                     self.is_fair(), f"{run or ''}\n{verification}", counts_agree))
+                                     is_fair, f"{run or ''}\n{verification}", counts_agree))
 
 
 def choose_guard_mishap(chance, side):
