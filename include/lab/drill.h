@@ -398,6 +398,8 @@ struct drill {
 	 * if no run's output showed such an operation.
 	 */
 	const char *obstacle;
+	/* The warnings about original files that changed during the drill. */
+	struct drill_names change_warnings;
 	bool has_input;   /* True if the tested command read from standard input. */
 	bool has_network; /* True if a service could reach the user's network. */
 };

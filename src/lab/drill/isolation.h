@@ -38,8 +38,8 @@ MUST_CHECK int isolation_allow_rename(
  */
 MUST_CHECK int isolation_fall_back(const struct setup *setup, bool *has_changed, struct error *err);
 /*
- * Records in 'drill' how the user's files were protected, and frees what isolation_begin()
- * allocated. Call this even if isolation_begin() failed.
+ * Records in 'drill' how the user's files were protected and whether any of them changed, and frees
+ * what isolation_begin() allocated. Call this even if isolation_begin() failed.
  */
 void isolation_end(struct setup *setup, struct drill *drill);
 

@@ -26,6 +26,7 @@ import sharing
 from drill_case import PRELUDE, DrillCase
 from lab import PASSWORD
 from namespaces import AS_ROOT, IS_REAL_ROOT, MACHINES, WITH_MOUNTS, WITHOUT_MOUNTS, all_of, one_of
+from service_case import REQUEST, ServiceCase
 
 ONE_TRIAL = ("--fail-on", "never", "--only", "user-create:1:throttled")
 BARE = f"""bare() {{ env -i PATH="$PATH" {shlex.join(sanitizers.assignments(sanitizers.inherited()))} "$@"; }}
@@ -1035,6 +1036,65 @@ class LimitTest(IsolationCase):
 
     def test_endless_sleep_loop_times_out(self):
         self.assertTrue(self.timed_out("sleep 1h & while sleep 1; do :; done"))
+
+
+class ChangedOriginalTest(OutsideCase):
+    SUMMARY = "Drill finished with a warning. Some of your original files changed during the drill."
+
+    def setUp(self):
+        super().setUp()
+        os.symlink(self.secret.parent, self.estate.path("secrets"))
+        self.options = *ONE_TRIAL, "--use-original", "secrets"
+
+    def test_every_report_names_a_changed_original(self):
+        pages = [self.outside / name for name in ("report.md", "report.html")]
+        saving = [word for page in pages for word in ("--save", str(page))]
+        result = self.start(["env"], "echo new >secrets/admin; carol", "drill", *self.options, *saving, check=True)
+        self.assertEqual((result.data["passed"], result.data["summary"]), (True, self.SUMMARY))
+        change, _ = result.data["limits"]
+        self.assertIn(f"Warning: {change['reason']}\n", result.stderr)
+        text = self.start(["env"], "echo new >secrets/admin; carol", "drill", *self.options, "--output", "text").stdout
+        for report in change["reason"], text, *(page.read_text() for page in pages):
+            self.assertRegex(report, r"secrets/admin\S*\s+was\s+modified")
+
+    def test_change_in_an_abandoned_arrangement_is_reported(self):
+        script = "[ -e secrets/once ] || { touch secrets/once; echo 'Invalid cross-device link'; exit 1; }; carol"
+        for machine in one_of(self, WITH_MOUNTS):
+            data = self.passes(machine, script, *self.options)
+            self.assertIn("secrets/once was created", data["limits"][0]["reason"])
+
+    def test_change_that_only_the_final_comparison_finds_is_reported(self):
+        job = self.outside / "releases/1"
+        job.mkdir(parents=True)
+        (job / "job.sh").write_text(PRELUDE + "up=..; echo new >$up/$up/secrets/admin; carol")
+        for machine in one_of(self, WITHOUT_MOUNTS):
+            data = self.estate.run(*machine, "localhsm", "drill", *ONE_TRIAL, "--", "bash", "job.sh", cwd=job,
+                                   env=self.env, check=True).data
+            self.assertEqual(data["summary"], self.SUMMARY)
+            self.assertIn(f"{self.secret} was modified", data["limits"][0]["reason"])
+
+    def test_many_changes_do_not_crowd_out_the_other_limits(self):
+        for machine in one_of(self, WITH_MOUNTS):
+            data = self.passes(machine, "mktemp -p secrets; carol || ln script.sh secrets/link", *self.options)
+            first, blocked, *later, uncopied = (limit["reason"] for limit in data["limits"])
+            self.assertIn("hard link failed", blocked)
+            self.assertIn("couldn't copy these paths", uncopied)
+            self.assertEqual(len(later), 3)
+            for path in self.secret.parent.glob("tmp.*"):
+                self.assertIn(f"{path} was created", first + "".join(later))
+
+
+@unittest.skipIf(sanitizers.for_python(), "the service loads the PKCS #11 library without the sanitizer's runtime")
+class ChangedOriginalServiceTest(ServiceCase):
+    def test_report_of_a_service_names_a_changed_original(self):
+        log = pathlib.Path(self.shared_file("requests.log"))
+        log.touch()
+        page = self.shared_file("service.md")
+        self.scenarios("", "--only", "load", "--use-original", str(log), "--save", page, status=0,
+                       request=f"echo >>{log}; {REQUEST}")
+        self.assertRegex(self.report["summary"], "^Drill passed with a warning.* original files changed")
+        for report in self.report["limits"][0]["reason"], pathlib.Path(page).read_text(encoding="utf-8"):
+            self.assertRegex(report, "requests.log`? was modified")
 
 
 if __name__ == "__main__":

@@ -6,6 +6,7 @@
 
 #include "base/files.h"
 #include "base/sandbox.h"
+#include "base/text.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -16,24 +17,54 @@
 
 #define MOUNTED_TEMPORARY ".localhsm-tmp"
 
-/* The workers are separate processes, so the earlier warnings are kept in a file. */
-void isolation_warn(const struct setup *setup, const char *text)
-{
-	const char *path = pool_format(setup->pool, "%s/warnings", setup->request->workspace);
-	FILE *file = fopen(path, "a+e");
-	char *earlier = NULL;
-	size_t size = 0;
-	bool is_new = true;
+/*
+ * The workers are separate processes, so the warnings are kept in files in the workspace. Each text
+ * ends with a NUL byte.
+ */
+#define ALL_WARNINGS "warnings"
+#define CHANGE_WARNINGS "change-warnings"
 
-	while (file && is_new && getdelim(&earlier, &size, '\0', file) > 0)
-		is_new = strcmp(earlier, text) != 0;
-	free(earlier);
-	if (file && is_new)
-		(void)fwrite(text, strlen(text) + 1, 1, file);
+static struct drill_names read_warnings(const struct setup *setup, const char *name)
+{
+	FILE *file =
+	    fopen(pool_format(setup->pool, "%s/%s", setup->request->workspace, name), "re");
+	struct drill_names warnings = {.count = 0};
+	char *text = NULL;
+	size_t size = 0;
+
+	while (file && getdelim(&text, &size, '\0', file) > 0)
+		drill_names_add(setup->pool, &warnings, text);
+	free(text);
 	if (file)
 		(void)fclose(file);
-	if (is_new)
-		setup->request->warn(setup->request->warn_context, text);
+	return warnings;
+}
+
+static void save_warning(const struct setup *setup, const char *name, const char *text)
+{
+	FILE *file =
+	    fopen(pool_format(setup->pool, "%s/%s", setup->request->workspace, name), "ae");
+
+	if (file) {
+		(void)fwrite(text, strlen(text) + 1, 1, file);
+		(void)fclose(file);
+	}
+}
+
+void isolation_warn(const struct setup *setup, const char *text)
+{
+	const struct drill_names earlier = read_warnings(setup, ALL_WARNINGS);
+
+	if (text_is_among(text, earlier.items, earlier.count))
+		return;
+	save_warning(setup, ALL_WARNINGS, text);
+	setup->request->warn(setup->request->warn_context, text);
+}
+
+void isolation_warn_of_change(const struct setup *setup, const char *text)
+{
+	save_warning(setup, CHANGE_WARNINGS, text);
+	isolation_warn(setup, text);
 }
 
 void isolation_warn_about(const struct setup *setup, const char *before,
@@ -425,6 +456,7 @@ void isolation_end(struct setup *setup, struct drill *drill)
 	if (!isolation)
 		return;
 	watch_end_neighbors(setup);
+	drill->change_warnings = read_warnings(setup, CHANGE_WARNINGS);
 	drill->has_mounts = isolation->has_mounts;
 	drill->has_landlock =
 	    isolation->landlock.protects_files && !isolation->landlock.allows_public;

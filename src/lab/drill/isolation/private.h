@@ -195,6 +195,8 @@ MUST_CHECK bool isolation_describe(const struct setup *setup, size_t number);
  * function too.
  */
 void isolation_warn(const struct setup *setup, const char *text);
+/* Warns that original files changed, and keeps the text for the drill's report. */
+void isolation_warn_of_change(const struct setup *setup, const char *text);
 /* Unless 'paths' is empty, warns with the paths between the texts 'before' and 'after'. */
 void isolation_warn_about(const struct setup *setup, const char *before,
     const struct drill_names *paths, const char *after);

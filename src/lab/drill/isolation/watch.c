@@ -1,6 +1,6 @@
 /*
  * Detects whether the tested command changed the user's files, by comparing their metadata before
- * and after each run. The comparison covers the user's estates, the exposed link targets, and the
+ * and after each run. The comparison covers the user's estates, the exposed paths, and the
  * original of each private directory that isn't hidden by a mount.
  *
  * Other programs keep running during a drill, so a change counts only if the command could have
@@ -174,13 +174,20 @@ static bool is_being_written(struct changes *changes, const struct statx *file)
 	return false;
 }
 
+/* A path of --use-original is writable even if it is inside a guarded directory. */
+static bool is_guarded(const struct isolation *isolation, const char *path)
+{
+	const struct drill_names named = {isolation->shared.items, isolation->n_named};
+
+	return trees_contain(&isolation->guarded, path) && !trees_contain(&named, path);
+}
+
 /* Returns true if the command could change the file's permissions and times. */
 static bool can_reach(const struct setup *setup, const struct listed_file *file)
 {
 	const char *parent = pool_copy(setup->pool, file->path, file_directory_length(file->path));
 
-	return !(setup->isolation->has_mounts &&
-		   trees_contain(&setup->isolation->guarded, file->path)) &&
+	return !(setup->isolation->has_mounts && is_guarded(setup->isolation, file->path)) &&
 	       (listed_file_is_changeable(file) || access(parent, W_OK) == 0);
 }
 
@@ -200,7 +207,7 @@ static void add_change(
 {
 	const struct setup *setup = changes->setup;
 	const bool is_estate = is_estate_file(setup, path);
-	struct change_list *list = is_estate || trees_contain(&setup->isolation->guarded, path)
+	struct change_list *list = is_estate || is_guarded(setup->isolation, path)
 				       ? &changes->guarded
 				       : &changes->unguarded;
 
@@ -285,10 +292,10 @@ static int compare(const struct listing *before, const struct listing *after, st
 	if (!setup->pool->failed)
 		find_changes(before, after, &changes);
 	if (changes.unguarded.count > 0)
-		isolation_warn(setup,
+		isolation_warn_of_change(setup,
 		    pool_format(setup->pool,
 			"The command or another program changed original files that the drill "
-			"doesn't protect (%s). The changes have not been undone",
+			"doesn't protect (%s). The changes have not been undone.",
 			describe(setup->pool, &changes.unguarded)));
 	if (changes.has_estate)
 		return error_raisef(err, ERR_RUN,

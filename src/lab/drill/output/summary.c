@@ -190,13 +190,15 @@ bool drill_has_warnings(const struct drill_view *view)
 	return view->drill->has_untested_waits || count_lacking_login(view->drill) > 0 ||
 	       find_untested_recovery(view->drill) || scenario_find_lockout(view->drill) ||
 	       scenario_hides_failures(view->drill) || view->drill->wrong_region ||
-	       view->drill->obstacle;
+	       view->drill->obstacle || view->drill->change_warnings.count > 0;
 }
 
 static void append_warnings(const struct drill_view *view, struct bytes *out)
 {
 	const struct drill_trial *untested = find_untested_recovery(view->drill);
 
+	if (view->drill->change_warnings.count > 0)
+		bytes_append_text(out, " Some of your original files changed during the drill.");
 	if (view->drill->wrong_region)
 		bytes_append_format(out, " %s", view->drill->wrong_region);
 	if (view->drill->obstacle)
@@ -343,10 +345,15 @@ static bool skipped_creation_delay(const struct drill *drill)
 	return creates && !drill->has_lag;
 }
 
-size_t drill_count_caveats(const struct drill *drill)
+static size_t count_trial_caveats(const struct drill *drill)
 {
 	return drill->locked_clusters.count + drill->untraced_users.count +
-	       (drill->obstacle != NULL) + skipped_creation_delay(drill) +
+	       (drill->obstacle != NULL) + skipped_creation_delay(drill);
+}
+
+size_t drill_count_caveats(const struct drill *drill)
+{
+	return drill->change_warnings.count + count_trial_caveats(drill) +
 	       (drill->uncopied.count > 0);
 }
 
@@ -362,14 +369,11 @@ static void append_uncopied(const struct drill *drill, struct bytes *out)
 	    "every such path.");
 }
 
-void drill_append_caveat(const struct drill *drill, size_t index, struct bytes *out)
+static void append_trial_caveat(const struct drill *drill, size_t index, struct bytes *out)
 {
 	const size_t user = index - drill->locked_clusters.count;
 
-	/* This caveat comes last, because a shortened list always includes the last one. */
-	if (drill->uncopied.count > 0 && index + 1 == drill_count_caveats(drill))
-		append_uncopied(drill, out);
-	else if (index < drill->locked_clusters.count)
+	if (index < drill->locked_clusters.count)
 		bytes_append_format(out,
 		    "All admins are locked out of cluster '%s' after your command runs, even in "
 		    "the baseline run. The drill assumes that the lockout is intentional, and "
@@ -387,4 +391,24 @@ void drill_append_caveat(const struct drill *drill, size_t index, struct bytes *
 		    "The drill didn't test what happens if you rerun the command while an HSM "
 		    "or a cluster is still being created, because the trials with faults "
 		    "had no lag. To test that, add '--lag short'.");
+}
+
+/*
+ * A shortened list has the first few caveats and the last one. The first warning about changed
+ * files therefore comes first, and the uncopied paths come last. Every run can add another warning
+ * about changed files, so those warnings follow the other caveats instead of crowding them out.
+ */
+void drill_append_caveat(const struct drill *drill, size_t index, struct bytes *out)
+{
+	const struct drill_names *warnings = &drill->change_warnings;
+	const size_t n_leading = warnings->count > 0, n_others = count_trial_caveats(drill);
+
+	if (index < n_leading)
+		bytes_append_text(out, warnings->items[0]);
+	else if (index < n_leading + n_others)
+		append_trial_caveat(drill, index - n_leading, out);
+	else if (index < warnings->count + n_others)
+		bytes_append_text(out, warnings->items[index - n_others]);
+	else
+		append_uncopied(drill, out);
 }
