@@ -1097,5 +1097,24 @@ class ChangedOriginalServiceTest(ServiceCase):
             self.assertRegex(report, "requests.log`? was modified")
 
 
+class TemporaryDirectoryTest(OutsideCase):
+    def drill_in_checkout(self, script):
+        job = self.outside / "job"
+        job.mkdir()
+        (job / "job.sh").write_text(PRELUDE + f"set -e; {script}; carol")
+        for words in ["init"], ["add", "."], ["commit", "--message", "first"]:
+            git(self.outside, *words)
+        for machine in one_of(self, WITH_MOUNTS):
+            self.estate.run(*machine, "localhsm", "drill", *ONE_TRIAL, "--", "bash", "job.sh", cwd=job, env=self.env,
+                            check=True)
+
+    def test_temporary_files_leave_the_checkout_clean(self):
+        self.drill_in_checkout("""file=$(mktemp); [ -d ../.localhsm-tmp ]; [ -z "$(git status --porcelain)" ]
+            git clean -fdx -e .localhsm-tmp ..; rm "$file" """)
+
+    def test_nothing_stays_behind_when_the_temporary_directory_moves(self):
+        self.drill_in_checkout('ln "$(mktemp)" ~/linked$$; [ ! -e ../.localhsm-tmp ]')
+
+
 if __name__ == "__main__":
     lab.main()

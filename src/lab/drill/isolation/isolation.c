@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #define MOUNTED_TEMPORARY ".localhsm-tmp"
+#define IGNORE_EVERYTHING "*\n"
 
 /*
  * The workers are separate processes, so the warnings are kept in files in the workspace. Each text
@@ -239,17 +240,27 @@ static int add_directories(const struct setup *setup, struct error *err)
 	return rc;
 }
 
+/*
+ * Creates the command's TMPDIR in 'parent', and removes the previous one. The directory gets a
+ * .gitignore that ignores everything, because 'parent' can be in a Git checkout that must be clean.
+ */
 static int place_temporary(const struct setup *setup, const char *parent, struct error *err)
 {
 	struct isolation *isolation = setup->isolation;
 	char path[PATH_MAX];
 	int rc;
 
-	if (isolation->temporary)
-		(void)rmdir(template_file(setup, isolation->temporary, path));
+	if (isolation->temporary) {
+		(void)template_file(setup, isolation->temporary, path);
+		(void)unlink(pool_format(setup->pool, "%s/.gitignore", path));
+		(void)rmdir(path);
+	}
 	isolation->temporary = pool_format(setup->pool, "%s/" MOUNTED_TEMPORARY, parent);
 	rc = directory_make(template_file(setup, isolation->temporary, path), NULL, err);
 	sandbox_share(setup->request->workspace, path, S_IRWXG);
+	if (rc == 0)
+		rc = file_write(pool_format(setup->pool, "%s/.gitignore", path), IGNORE_EVERYTHING,
+		    strlen(IGNORE_EVERYTHING), 0644, NULL, err);
 	return rc;
 }
 
