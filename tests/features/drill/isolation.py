@@ -1116,5 +1116,71 @@ class TemporaryDirectoryTest(OutsideCase):
         self.drill_in_checkout('ln "$(mktemp)" ~/linked$$; [ ! -e ../.localhsm-tmp ]')
 
 
+@unittest.skipUnless("root" in WITH_MOUNTS, "it needs mount namespaces")
+class SudoTest(OutsideCase):
+    """Imitates sudo, for a user whose home directory is 'outside'."""
+
+    def setUp(self):
+        super().setUp()
+        accounts = pathlib.Path(self.shared_file("passwd"))
+        accounts.write_text(f"root:x:0:0::{self.user}:/bin/sh\ninvoker:x:1500:1500::{self.outside}:/bin/sh\n")
+        self.sudo = [*AS_ROOT, *with_mount("--bind", str(accounts), "/etc/passwd")]
+        # Without SUDO_GID, localhsm doesn't give its files to the user, whom this namespace doesn't map.
+        self.env["SUDO_UID"] = "1500"
+        self.warning = f"can't mount an overlay on {self.outside}, the home directory"
+
+    def test_home_directory_gets_an_overlay(self):
+        script = f"grep old {self.secret}; echo new >>{self.secret}; mv {self.secret.parent}{{,.old}}"
+        result = self.keeps_originals([self.sudo], f"carol; {script}; exit")
+        self.assertEqual((result.data["limits"], result.stderr), ([], ""))
+
+    def test_working_directory_can_be_in_the_home_directory(self):
+        job = self.outside / "source/job"
+        job.mkdir(parents=True)
+        (job / "job.sh").write_text(PRELUDE + f'set -e; carol; rm {self.secret}; ln "$(mktemp)" ../new')
+        before = files_of(self.outside)
+        self.estate.run(*self.sudo, "localhsm", "drill", *ONE_TRIAL, "--", "bash", "job.sh", cwd=job, env=self.env,
+                        check=True)
+        self.assertEqual(files_of(self.outside), before)
+
+    def test_home_directory_without_an_overlay_is_named_and_compared(self):
+        def assert_exposed(machine, script=":"):
+            result = self.start(machine, f"{script}; echo new >>{self.secret}; carol", "drill", *ONE_TRIAL, check=True)
+            self.assertIn(self.warning, result.stderr.partition("was modified")[0])
+            self.assertEqual(result.data["uncopied-paths"], [])
+            self.assertIn(f"{self.secret} was modified", result.data["limits"][0]["reason"])
+
+        (self.outside / "disk").mkdir()
+        assert_exposed(self.sudo + with_mount("-t", "tmpfs", "none", str(self.outside / "disk")))
+        assert_exposed(self.sudo + WITHOUT_MOUNTS["refused root"])
+        connect = "import socket, sys; socket.socket(socket.AF_UNIX).connect(sys.argv[1])"
+        with socket.socket(socket.AF_UNIX) as agent:
+            agent.bind(str(self.outside / "agent"))
+            agent.listen(100)
+            assert_exposed(self.sudo, f"{sys.executable} -ISc '{connect}' {self.outside}/agent")
+
+    def test_setting_home_guards_a_home_directory_that_has_a_pipe(self):
+        os.mkfifo(self.outside / "pipe")
+        result = self.keeps_originals([[*self.sudo, "env", f"HOME={self.outside}"]], f"echo new >{self.secret}")
+        self.assertNotIn(self.warning, result.stderr)
+
+    def test_option_shares_a_path_in_the_home_directory(self):
+        data = self.passes(self.sudo, f"sed -i s/old/new/ {self.secret}; touch {self.outside}/other; carol", *ONE_TRIAL,
+                           "--use-original", str(self.secret.parent))
+        self.assertEqual(files_of(self.outside), {str(self.secret): b"new\n"})
+        self.assertIn(f"{self.secret} was modified", data["limits"][0]["reason"])
+
+    def test_failed_rename_does_not_expose_the_home_directory(self):
+        rename = f"{sys.executable} -ISc 'import os, sys; os.rename(*sys.argv[1:])'"
+        result = self.start(self.sudo, f"{rename} {self.secret.parent}{{,.old}}; carol", "drill", *ONE_TRIAL)
+        self.assertIn("Use 'mv'", result.data)
+        self.assertEqual(os.listdir(self.outside), ["secrets"])
+
+    def test_root_and_unknown_users_are_ignored(self):
+        for user in "0", "1501", "1500x":
+            self.env["SUDO_UID"] = user
+            self.assertEqual(self.start(self.sudo, "carol", "drill", *ONE_TRIAL, check=True).stderr, "")
+
+
 if __name__ == "__main__":
     lab.main()

@@ -195,6 +195,23 @@ static void add_home(const struct setup *setup, struct private_directories *foun
 		found->items[0].only_links = true;
 }
 
+const char *directories_find_sudo_home(const struct setup *setup)
+{
+	const char *text = find_variable(setup, "SUDO_UID=");
+	char real[PATH_MAX], *end = NULL;
+	const unsigned long number = text ? strtoul(text, &end, 10) : 0;
+	const struct passwd *user;
+
+	if (geteuid() != 0 || number == 0 || number >= UINT_MAX || *end != '\0')
+		return NULL;
+	user = getpwuid((uid_t)number);
+	/* A system account's home directory can be missing, or be a directory such as /. */
+	if (!user || user->pw_dir[0] != '/' || !realpath(user->pw_dir, real) ||
+	    !file_exists_in(real, ".") || directory_is_common(real))
+		return NULL;
+	return pool_text(setup->pool, real);
+}
+
 static int by_path(const void *left, const void *right)
 {
 	const struct private_directory *a = left, *b = right;

@@ -215,6 +215,55 @@ static int add_directory(
 	return 0;
 }
 
+/*
+ * Puts an overlay around the arrangement's directories that are in the home directory of the user
+ * who ran sudo, if that is possible. The header explains why there is no other protection.
+ */
+static int add_sudo_home(const struct setup *setup, struct error *err)
+{
+	struct isolation *isolation = setup->isolation;
+	const struct private_directories before = isolation->others;
+	const char *home = isolation->sudo_home;
+	struct private_directories after = {.count = 0};
+	int rc;
+
+	if (!home || !isolation->has_mounts || path_within(isolation->directory, home) ||
+	    directories_containing(&before, home) || trees_contain(&isolation->shared, home))
+		return 0;
+	*POOL_ADD(setup->pool, after.items, after.count) =
+	    (struct private_directory){.path = home, .has_overlay = true, .is_mounted = true};
+	for (size_t i = 0; i < before.count; i++) {
+		/* Whatever prevents an overlay on a subdirectory also prevents this one. */
+		if (path_within(home, before.items[i].path) && !before.items[i].has_overlay)
+			return 0;
+		*POOL_ADD(setup->pool, after.items, after.count) = before.items[i];
+	}
+	if (!mounts_allow_overlay(setup, &(struct private_directory){home, .is_target = true}))
+		return 0;
+	rc = copy_ancestors(setup, pool_format(setup->pool, "%s/", home), err);
+	isolation->others = after;
+	if (rc != 0 || !can_mount(setup))
+		isolation->others = before;
+	return rc;
+}
+
+/* If the home directory of the user who ran sudo isn't guarded, warns and starts to compare it. */
+static void expose_sudo_home(const struct setup *setup)
+{
+	struct isolation *isolation = setup->isolation;
+	const char *home = isolation->sudo_home;
+
+	if (!home || trees_contain(&isolation->guarded, home) ||
+	    trees_contain(&isolation->shared, home))
+		return;
+	drill_names_add(setup->pool, &isolation->exposed, home);
+	isolation_warn(setup,
+	    pool_format(setup->pool,
+		"The drill can't mount an overlay on %s, the home directory of the user who ran "
+		"sudo. If the command writes to that directory, it can change your original files",
+		obstacles_quote_path(setup->pool, home)));
+}
+
 static int add_directories(const struct setup *setup, struct error *err)
 {
 	struct isolation *isolation = setup->isolation;
@@ -227,6 +276,8 @@ static int add_directories(const struct setup *setup, struct error *err)
 	isolation->needs_redirection = !isolation->has_mounts;
 	for (size_t i = 0; rc == 0 && i < isolation->wanted.count; i++)
 		rc = add_directory(setup, &isolation->wanted.items[i], err);
+	if (rc == 0)
+		rc = add_sudo_home(setup, err);
 	/* The mirrors are still empty, so they had to stay out of the tests of the overlays. */
 	for (size_t i = 0; isolation->has_mounts && i < isolation->others.count; i++) {
 		struct private_directory *other = &isolation->others.items[i];
@@ -348,6 +399,8 @@ static int build_arrangement(const struct setup *setup, struct error *err)
 		rc = mirror_build(setup, err);
 	if (rc == 0)
 		rc = links_finish(setup, err);
+	if (rc == 0)
+		expose_sudo_home(setup);
 	watch_begin_neighbors(setup);
 	return rc == 0 ? pool_check(setup->pool, err) : rc;
 }
@@ -401,6 +454,7 @@ int isolation_begin(struct setup *setup, struct error *err)
 	isolation->directory = pool_text(setup->pool, directory);
 	covers_find(setup->pool, request->places, needed, ARRAY_LENGTH(needed), &isolation->covers);
 	directories_find(setup, &isolation->wanted);
+	isolation->sudo_home = directories_find_sudo_home(setup);
 	endpoints_find(setup, &isolation->endpoints);
 	rc = pool_check(setup->pool, err);
 	if (rc == 0)

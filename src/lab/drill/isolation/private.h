@@ -138,6 +138,7 @@ struct isolation {
 	size_t n_links;
 	struct drill_names special;   /* The sockets and named pipes. */
 	struct drill_names mentioned; /* The paths with "../.." in the command or scripts. */
+	const char *sudo_home;        /* The home directory of the user who ran sudo, or NULL. */
 
 	/*
 	 * The paths that get no copy. The first 'n_named' are those of --use-original. The rest are
@@ -153,7 +154,7 @@ struct isolation {
 	struct drill_names guarded;
 	/* The entries that the mounted mirrors lack. Their originals are mounted read-only. */
 	struct drill_names mount_points;
-	struct drill_names exposed;  /* The link targets that have no copy. */
+	struct drill_names exposed;  /* The unprotected originals that are compared. */
 	struct drill_names uncopied; /* See struct drill. */
 	/* The originals to which the directories above the mirrors link. */
 	struct drill_names neighbors;
@@ -207,6 +208,8 @@ void isolation_warn_about(const struct setup *setup, const char *before,
  * Lists the directories that must be copied for each trial, in addition to the working directory.
  */
 void directories_find(const struct setup *setup, struct private_directories *found);
+/* Under sudo, returns the home directory of the user who ran sudo. Otherwise, returns NULL. */
+const char *directories_find_sudo_home(const struct setup *setup);
 /* Returns the outermost entry of 'directories' that contains 'path', or NULL if there is none. */
 const struct private_directory *directories_containing(
     const struct private_directories *directories, const char *path);
