@@ -1182,5 +1182,42 @@ class SudoTest(OutsideCase):
             self.assertEqual(self.start(self.sudo, "carol", "drill", *ONE_TRIAL, check=True).stderr, "")
 
 
+@unittest.skipUnless("root" in WITH_MOUNTS, "it needs mount namespaces")
+class ReadOnlyLinkTest(OutsideCase):
+    """Puts a link in a directory that doesn't fit in the partial copy of the home directory."""
+
+    def setUp(self):
+        super().setUp()
+        # The volume and the pipe prevent overlays.
+        os.mkdir(self.user + "/disk")
+        self.machine = [*AS_ROOT, *with_mount("-t", "tmpfs", "none", self.user + "/disk")]
+        os.mkfifo(self.secret.with_name("pipe"))
+        fill(self.user + "/archive", 120)
+        os.symlink(self.secret.parent, self.user + "/archive/secrets")
+
+    def test_target_is_mounted_and_so_is_the_target_of_a_link_in_it(self):
+        keys = self.outside / "keys"
+        keys.mkdir()
+        os.mkfifo(keys / "pipe")
+        fill(self.secret.with_name("archive"), 120)
+        self.secret.with_name("archive").joinpath("keys").symlink_to(keys)
+        result = self.keeps_originals([self.machine], f"""echo new >~/archive/secrets/admin; grep new {self.secret}
+            touch ~/archive/secrets/archive/keys/new""", "--max-copy", "1")
+        self.assertEqual((result.data["protection"], result.stderr), ("mount-namespace", ""))
+
+    def test_write_to_a_file_that_is_too_large_to_copy_is_blocked(self):
+        self.secret.write_bytes(bytes(1 << 20))
+        result = self.keeps_originals([self.machine], "echo new >>~/archive/secrets/admin || :", "--max-copy", "1")
+        self.assertIn(f"couldn't write to {self.secret}.", result.data["limits"][0]["reason"])
+
+    def test_target_of_a_link_that_can_be_rewritten_is_not_mounted(self):
+        self.passes(self.machine, f"echo new >~/archive/secrets/admin; grep old {self.secret}; carol")
+
+    def test_without_mounts_a_write_through_the_link_is_reported(self):
+        for machine in one_of(self, WITHOUT_MOUNTS):
+            data = self.passes(machine, "echo new >~/archive/secrets/admin; carol", *ONE_TRIAL, "--max-copy", "1")
+            self.assertIn(f"{self.secret} was modified", data["limits"][0]["reason"])
+
+
 if __name__ == "__main__":
     lab.main()

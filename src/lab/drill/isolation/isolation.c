@@ -169,7 +169,8 @@ static bool can_mount(const struct setup *setup)
 
 /*
  * A target needs no mount if only links lead to it, because the trials rewrite those links. It
- * needs one if the command can reach it by a relative path, as from a private directory inside it.
+ * needs one if such a link is read-only, or if the command can reach the target by a relative path,
+ * as from a private directory inside it.
  */
 static bool needs_mount(const struct isolation *isolation, const char *target)
 {
@@ -180,9 +181,12 @@ static bool needs_mount(const struct isolation *isolation, const char *target)
 
 		is_reachable |= rest && rest[0] != '\0';
 	}
-	for (size_t i = 0; i < isolation->n_links; i++)
+	for (size_t i = 0; i < isolation->n_links; i++) {
+		const struct user_link *link = &isolation->links[i];
+
 		is_reachable |=
-		    !isolation->links[i].path && path_within(target, isolation->links[i].target);
+		    (!link->path || link->is_read_only) && path_within(target, link->target);
+	}
 	return path_is_mounted(isolation, target) || (is_reachable && file_exists(target));
 }
 
@@ -372,9 +376,10 @@ static void list_disconnected(struct pool *pool, struct isolation *isolation)
 
 /*
  * Creates the template of the user's files, chooses an overlay or a mirror for each private
- * directory, and prepares the write protection. This replaces the results of any earlier call.
+ * directory, prepares the write protection, and fills the mounted mirrors. This replaces the
+ * results of any earlier call.
  */
-static int build_arrangement(const struct setup *setup, struct error *err)
+static int begin_arrangement(const struct setup *setup, struct error *err)
 {
 	struct isolation *isolation = setup->isolation;
 	int rc;
@@ -395,8 +400,18 @@ static int build_arrangement(const struct setup *setup, struct error *err)
 		rc = place_temporary(setup, isolation->outer_mount, err);
 	else if (!isolation->has_mounts)
 		rc = landlock_prepare(setup, err);
+	return rc == 0 ? mirror_fill_mounted(setup, err) : rc;
+}
+
+static int build_arrangement(const struct setup *setup, struct error *err)
+{
+	int rc = begin_arrangement(setup, err);
+
+	/* A target that becomes mounted can contain more read-only links. */
+	while (rc == 0 && links_mark_read_only(setup))
+		rc = begin_arrangement(setup, err);
 	if (rc == 0)
-		rc = mirror_build(setup, err);
+		rc = mirror_fill_unmounted(setup, err);
 	if (rc == 0)
 		rc = links_finish(setup, err);
 	if (rc == 0)

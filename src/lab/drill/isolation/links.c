@@ -265,6 +265,26 @@ bool links_is_rewritten(const struct setup *setup, const struct user_link *link)
 	       strcmp(links_retarget(setup, 0, copy, text), text) != 0;
 }
 
+bool links_mark_read_only(const struct setup *setup)
+{
+	struct isolation *isolation = setup->isolation;
+	bool has_marked = false;
+
+	for (size_t i = 0; i < isolation->n_links; i++) {
+		struct user_link *link = &isolation->links[i];
+
+		if (link->is_read_only || !link->path || !link->leads_out ||
+		    path_is_mounted(isolation, link->target) ||
+		    !trees_contain(&isolation->mount_points, link->path))
+			continue;
+		/* --use-original exposes its path, and the targets of the links in that path. */
+		if (!trees_contain(&isolation->shared, link->path) &&
+		    !trees_contain(&isolation->shared, link->target))
+			has_marked = link->is_read_only = true;
+	}
+	return has_marked;
+}
+
 /*
  * An overlay shows the user's links unchanged. Adds such a link to the template, so that each trial
  * can rewrite it to point to a mirror.
@@ -293,7 +313,8 @@ int links_finish(const struct setup *setup, struct error *err)
 		const struct private_directory *outer =
 		    directories_containing(&isolation->others, link->target);
 		/* With mounts, only a rewritten link leads to a mirror that isn't mounted. */
-		const bool is_private = outer && (link->path || !isolation->has_mounts);
+		const bool is_private =
+		    outer && ((link->path && !link->is_read_only) || !isolation->has_mounts);
 
 		if (link->path && outer && !outer->is_mounted)
 			rc = copy_if_overlaid(setup, link->path, err);

@@ -102,10 +102,10 @@ static int fill_ancestors(const struct setup *setup, const char *path, struct er
 	return rc;
 }
 
-int mirror_build(const struct setup *setup, struct error *err)
+/* A mirror inside another one is mounted if and only if the outer mirror is. */
+static int fill_mirrors(const struct setup *setup, bool are_mounted, struct error *err)
 {
-	const struct isolation *isolation = setup->isolation;
-	const struct private_directories *others = &isolation->others;
+	const struct private_directories *others = &setup->isolation->others;
 	struct drill_names finished = {.count = 0};
 	int rc = 0;
 
@@ -113,10 +113,24 @@ int mirror_build(const struct setup *setup, struct error *err)
 	 * Copy the innermost directories first, so that they don't count toward the size limit of
 	 * the directories that contain them.
 	 */
-	for (size_t i = others->count; rc == 0 && i-- > 0;)
-		rc = others->items[i].has_overlay
-			 ? 0
-			 : fill_mirror(setup, &others->items[i], &finished, err);
+	for (size_t i = others->count; rc == 0 && i-- > 0;) {
+		if (!others->items[i].has_overlay && others->items[i].is_mounted == are_mounted)
+			rc = fill_mirror(setup, &others->items[i], &finished, err);
+	}
+	return rc;
+}
+
+int mirror_fill_mounted(const struct setup *setup, struct error *err)
+{
+	return fill_mirrors(setup, true, err);
+}
+
+int mirror_fill_unmounted(const struct setup *setup, struct error *err)
+{
+	const struct isolation *isolation = setup->isolation;
+	const struct private_directories *others = &isolation->others;
+	int rc = fill_mirrors(setup, false, err);
+
 	if (rc == 0 && !isolation->has_mounts)
 		rc = fill_ancestors(setup, isolation->directory, err);
 	for (size_t i = 0; rc == 0 && i < others->count; i++) {

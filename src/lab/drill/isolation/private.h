@@ -73,6 +73,8 @@ struct user_link {
 	const char *path; /* May be NULL. */
 	const char *target;
 	bool leads_out; /* True if the target needs protection of its own. */
+	/* True if the link is in a read-only original, where the trials can't rewrite it. */
+	bool is_read_only;
 };
 
 struct tcp_ports {
@@ -270,8 +272,13 @@ const char *links_retarget(
 /* Returns true if the text of one of the user's links is different in the trials. */
 bool links_is_rewritten(const struct setup *setup, const struct user_link *link);
 /*
- * Call this after mirror_build(). It records the links that the trials rewrite, and warns about the
- * targets that stay exposed. Fails with ERR_RUN.
+ * Call this after mirror_fill_mounted(). It marks the links that can't be rewritten although their
+ * targets aren't mounted. If it returns true, the arrangement must be chosen again.
+ */
+bool links_mark_read_only(const struct setup *setup);
+/*
+ * Call this after mirror_fill_unmounted(). It records the links that the trials rewrite, and warns
+ * about the targets that stay exposed. Fails with ERR_RUN.
  */
 MUST_CHECK int links_finish(const struct setup *setup, struct error *err);
 
@@ -338,10 +345,12 @@ MUST_CHECK int copy_working_directory(const struct setup *setup, struct error *e
 /* mirror.c */
 
 /*
- * Adds a mirror of each private directory that has no overlay to the template, and warns about the
- * files that don't fit. Fails with ERR_RUN.
+ * These functions add a mirror of each private directory that has no overlay to the template. Only
+ * the second one warns about the files that don't fit, so it must wait until the arrangement is
+ * chosen. Both fail with ERR_RUN.
  */
-MUST_CHECK int mirror_build(const struct setup *setup, struct error *err);
+MUST_CHECK int mirror_fill_mounted(const struct setup *setup, struct error *err);
+MUST_CHECK int mirror_fill_unmounted(const struct setup *setup, struct error *err);
 
 /* landlock.c */
 
