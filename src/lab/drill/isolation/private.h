@@ -18,9 +18,22 @@
  * - A guarded original must not change. Mounts or Landlock block writes to it if the system allows
  *   either, and a change stops the drill.
  * - A correct command may change any other original, such as a log file that is too large to copy.
- *   If a link leads there, it is named before the command runs. A change causes a warning.
+ *   If a link leads there, it is named before the command runs. A change causes a warning, which
+ *   the report repeats.
  *
- * If the first run fails because of the chosen arrangement, the drill tries another one.
+ * Link targets aren't all mounted or guarded, because that breaks correct commands, such as one
+ * that runs 'git config --global' on a linked file. A target's mirror is mounted only if rewritten
+ * links can't lead the command to it. A target's surroundings are private too, because commands
+ * use realpath(3) or ".." to reach the files next to a target.
+ *
+ * Under sudo, the invoking user's home directory gets an overlay or nothing. A mounted mirror would
+ * make its large files read-only, and treating it like HOME would disconnect its sockets and reject
+ * --use-original. It is added last, so that it doesn't affect which other directories are private.
+ *
+ * If the first run fails because of the chosen arrangement, the drill tries another one. After a
+ * failed rename, it moves TMPDIR, and then gives up the mounts. After a blocked write to a
+ * directory such as /tmp, it allows such writes. Otherwise, it restores the rewritten links (see
+ * fallback.c). A failure in a later run only causes a warning, because all runs must be comparable.
  */
 #ifndef LOCALHSM_LAB_DRILL_ISOLATION_PRIVATE_H
 #define LOCALHSM_LAB_DRILL_ISOLATION_PRIVATE_H
