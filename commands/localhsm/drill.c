@@ -630,6 +630,12 @@ static void write_details(struct bytes *text)
 	    "In JSON, the list is the field 'steps', in which run 0 is the first run of a '+rerun' "
 	    "trial.",
 
+	    "The report names a likely cause only if the trial's requests and final state show it. "
+	    "Otherwise, it has only the facts and a general fix. In JSON, such a problem has no "
+	    "field 'likely-cause', and its field 'cause' is 'unknown', or 'guess' if the problem "
+	    "occurs only under a guess's alternative behavior. The field 'example' is empty if the "
+	    "fix has no code sample.",
+
 	    "A process that uses a CloudHSM library has never recovered if it ends with three or "
 	    "more failed calls after the fault, and the command exits with status 0 or times out "
 	    "after fewer operations than in the baseline. Failures to clean up aren't counted, nor "
@@ -724,8 +730,8 @@ static void write_details(struct bytes *text)
 	    "scenario. An interrupted drill reports its finished trials, and fails even with "
 	    "'--fail-on never'. Its JSON output has the field 'incomplete'.",
 
-	    "If a command exports keys and then deletes them, a key is lost if the command "
-	    "exported fewer keys than in the baseline. A trial also fails if the command reports "
+	    "If the baseline wraps a key and then deletes that key, the key is lost in a trial "
+	    "that deletes it without exporting it. A trial also fails if the command reports "
 	    "success, but a file that it normally writes to the working directory is missing or "
 	    "empty.",
 

@@ -92,6 +92,7 @@ struct drill_difference {
 	 */
 	unsigned holders, hsms;
 	uint64_t reference; /* The reference of a lost key, or 0. It is valid only in the worker. */
+	bool is_locked;     /* True for a user whom the command has locked out. */
 };
 struct drill_differences {
 	struct drill_difference *items; /* The differences, sorted from most to least serious. */
@@ -118,7 +119,9 @@ struct drill_change {
 	 */
 	const char *command;
 	bool is_read;
-	bool is_operation;    /* True for a cryptographic operation, which counts as read-only. */
+	bool is_operation; /* True for a cryptographic operation, which counts as read-only. */
+	bool
+	    is_query; /* True for a read-only request that isn't an operation, and for its login. */
 	bool is_from_library; /* True if a library sent the request, and not one of our programs. */
 	/*
 	 * 'n_of_kind' is the number of recorded requests that have the same type as this one.
@@ -190,10 +193,22 @@ struct drill_step {
 	bool has_fault, is_rejected;
 	enum drill_blame blame;
 	unsigned n_omitted; /* The number of steps that a shortened list lacks before this one. */
-	/* The remaining fields are valid only in the worker process. */
 	const char *kind, *subject;
 	bool is_made;
 	uint64_t deleted_key;
+};
+
+/*
+ * Compares the requests of all of a trial's runs with those of the baseline. Changes are counted by
+ * their type, and only if they took effect.
+ */
+struct drill_work {
+	bool was_target_applied; /* True if the request that received the fault took effect. */
+	bool lacks_change;       /* True if the trial made fewer changes of some type. */
+	bool has_extra_change;   /* True if the trial made more changes of some type. */
+	/* True if the last run attempted a change that was rejected without a fault. */
+	bool has_rejection;
+	bool lacks_copy; /* True if the command wrapped, unwrapped, or replicated fewer keys. */
 };
 
 enum drill_variant {
@@ -234,10 +249,7 @@ struct drill_trial {
 	 * may retry the tested command immediately after a failure.
 	 */
 	enum drill_variant variant;
-	/*
-	 * If this trial is a variation of an earlier trial, this field is the earlier result. It is
-	 * DRILL_SAME if the earlier trial wasn't run.
-	 */
+	/* If this trial is a variation of another trial, this field is that trial's severity. */
 	enum drill_verdict original_severity;
 	bool is_implied; /* True if --only didn't name the trial. It is listed only if it fails. */
 
@@ -250,11 +262,6 @@ struct drill_trial {
 	bool was_injected;
 	/* True if the tested command sent another write request after the injected failure. */
 	bool continued_after_fault;
-	/*
-	 * True if the tested command tried to delete a key. Each trial runs in a worker process,
-	 * and this field is valid only in that process.
-	 */
-	bool deleted_key;
 	/*
 	 * True if an asynchronous AWS operation, such as creating an HSM, changed a resource after
 	 * the tested command failed and before it was rerun.
@@ -277,14 +284,7 @@ struct drill_trial {
 	enum trial_library library; /* The library that the affected process had loaded. */
 	struct drill_step *steps;   /* In chronological order. A long list is shortened. */
 	size_t n_steps;
-	/* True if the command wrapped, unwrapped, or replicated fewer keys than in the baseline. */
-	bool lacks_copy;
-	/*
-	 * Number of key wrap requests that the tested command sent. A request into which a failure
-	 * was injected isn't counted. Each trial runs in a worker process, and this field is valid
-	 * only in that process.
-	 */
-	size_t n_wraps;
+	struct drill_work work;
 	/* The guesses that localhsm relied on during this trial. */
 	struct guess_set guesses;
 	struct drill_scenario scenario;

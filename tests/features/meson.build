@@ -107,9 +107,10 @@ unsanitized += [[beside_faketime, ['features/cluster/dates']], [foreign_host, ['
 feature_tests += is_sanitized ? {} : {'cluster/dates': [], 'strict/leniencies': ['thorough']}
 unsanitized += [[foreign_host, ['features/apply/known_keys']]]
 feature_tests += is_sanitized ? {} : {'apply/known_keys': []}
-unsanitized += [[foreign_host, ['features/drill/applications', 'features/drill/service',
+unsanitized += [[foreign_host, ['features/drill/applications', 'features/drill/samples', 'features/drill/service',
   'features/drill/supervision']]]
-feature_tests += is_sanitized ? {} : {'drill/applications': [], 'drill/service': [], 'drill/supervision': ['thorough']}
+feature_tests += is_sanitized ? {} : {'drill/applications': [], 'drill/samples': ['thorough'], 'drill/service': [],
+  'drill/supervision': ['thorough']}
 unsanitized += [['its trials would take too long', ['features/drill/mutation', 'features/drill/mutation/exhaustive',
   'features/migration/runbook_drill', 'features/migration/runbook_drill/exhaustive']]]
 feature_tests += is_sanitized ? {} : {'drill/mutation': ['long'], 'migration/runbook_drill': ['long']}
@@ -138,9 +139,15 @@ partly_exhaustive = [
 
 # These tests also use other targets, which they find in the build directory.
 other_targets = {
+  'drill/samples': has_java ? jce : [],
   'plan/runbook_files': migrate_script,
   'rehearsal/guesses': openssl_libraries,
   'strict/leniencies': openssl_libraries,
+}
+
+# These tests need more environment variables.
+other_variables = {
+  'drill/samples': has_java ? {'LOCALHSM_TEST_JDK': jdk, 'LOCALHSM_TEST_JAR': jce[0].full_path()} : {},
 }
 
 # These tests read the command tables through tests/lib/advice.py or tests/lib/tables.py, so they need the programs that
@@ -148,9 +155,9 @@ other_targets = {
 table_readers = ['check/rules']
 
 # These tests load the PKCS #11 library, so a build without that library doesn't define them.
-pkcs11_users = ['apply/known_keys', 'drill/applications', 'drill/isolation', 'drill/mutation', 'drill/service',
-  'drill/supervision', 'drill/verdicts', 'plan/truth', 'rehearsal/guesses', 'rehearsal/verdict', 'strict/leniencies',
-  'verify/verdicts']
+pkcs11_users = ['apply/known_keys', 'drill/applications', 'drill/isolation', 'drill/mutation', 'drill/samples',
+  'drill/service', 'drill/supervision', 'drill/verdicts', 'plan/truth', 'rehearsal/guesses', 'rehearsal/verdict',
+  'strict/leniencies', 'verify/verdicts']
 
 # If the PKCS #11 library is built, every test depends on it, because the programs can find it by themselves.
 foreach script, suites : feature_tests
@@ -160,7 +167,7 @@ foreach script, suites : feature_tests
   reads_tables = script in table_readers
   settings = {
     'depends': [tested, reads_tables ? dumps : [], optional_pkcs11, other_targets.get(script, [])],
-    'env': test_env + (reads_tables ? table_env : {}) + optional_pkcs11_env,
+    'env': test_env + (reads_tables ? table_env : {}) + optional_pkcs11_env + other_variables.get(script, {}),
     'timeout': 300,
     'priority': 'long' in suites ? 10 : 0,
   }

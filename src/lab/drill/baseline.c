@@ -296,7 +296,7 @@ int baseline_run(
 	if (rc == 0)
 		rc = changes_read(setup, drill, err);
 	if (rc == 0)
-		rc = exports_learn(setup, drill, err);
+		rc = exports_learn(setup, err);
 	if (rc == 0)
 		rc = outputs_learn(setup, err);
 	if (rc == 0)

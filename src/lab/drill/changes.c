@@ -119,6 +119,16 @@ static const char *describe(
 	    columns[SUBJECT][0] != '\0' ? " " : "", columns[SUBJECT]);
 }
 
+static bool is_login(char *const columns[COLUMNS])
+{
+	return strcmp(columns[KIND], "login") == 0;
+}
+
+static bool is_query(char *const columns[COLUMNS])
+{
+	return columns[IS_READ][0] == '1' && columns[IS_OPERATION][0] != '1' && !is_login(columns);
+}
+
 static void add_change(struct drill *drill, struct request_log *request_log,
     char *const columns[COLUMNS], unsigned ordinal)
 {
@@ -131,6 +141,7 @@ static void add_change(struct drill *drill, struct request_log *request_log,
 	    .command = describe(pool, command, columns),
 	    .is_read = columns[IS_READ][0] == '1',
 	    .is_operation = columns[IS_OPERATION][0] == '1',
+	    .is_query = is_query(columns),
 	    .is_from_library = !command};
 
 	if (change.is_read)
@@ -193,6 +204,7 @@ int changes_read(struct setup *setup, struct drill *drill, struct error *err)
 	struct request_log request_log = {.text = BYTES_INIT, .journal = JOURNAL_REPORT_INIT};
 	struct tallies kinds = {.total = 0};
 	char *columns[COLUMNS];
+	const char *login_entry = NULL; /* The previous request's entry, if it was a login. */
 	int rc = request_log_open(setup, 0, &request_log, err);
 
 	while (rc == 0 && next_line(&request_log, columns)) {
@@ -201,7 +213,13 @@ int changes_read(struct setup *setup, struct drill *drill, struct error *err)
 		const bool is_elsewhere = strcmp(columns[KIND], TRIAL_ELSEWHERE) == 0;
 		const bool is_read = columns[IS_READ][0] == '1';
 
+		/* A login belongs to the next request, unless it is a command of its own. */
+		if (login_entry && strcmp(login_entry, columns[ENTRY]) == 0 && is_query(columns))
+			drill->reads[drill->n_reads - 1].is_query = true;
+		login_entry = is_login(columns) ? columns[ENTRY] : NULL;
 		setup->n_copies += is_copy(columns);
+		if (is_applied_change(columns))
+			tallies_add(setup->pool, &setup->changes, columns[KIND]);
 		if (is_elsewhere && !is_read)
 			rc = error_raise(err, ERR_RUN,
 			    "The drill can't test this command, because the command doesn't use "
@@ -209,6 +227,7 @@ int changes_read(struct setup *setup, struct drill *drill, struct error *err)
 			    "estate in the directory that LOCALHSM_HOME points to");
 		else if (!is_elsewhere && (is_read || is_applied_change(columns)))
 			add_change(drill, &request_log, columns, ordinal);
+		rc = rc == 0 ? pool_check(setup->pool, err) : rc;
 	}
 	count_kinds(setup->pool, drill->changes, drill->n_changes);
 	count_kinds(setup->pool, drill->reads, drill->n_reads);
@@ -244,6 +263,26 @@ static void add_step(const struct setup *setup, struct request_log *request_log,
 	*POOL_ADD(setup->pool, trial->steps, trial->n_steps) = step;
 }
 
+/* Compares the trial's steps, which must not be shortened yet, with the baseline's changes. */
+static void compare_work(const struct setup *setup, struct drill_trial *trial)
+{
+	struct drill_work *work = &trial->work;
+	struct tallies made = {.total = 0};
+	unsigned n_expected = 0; /* The changes that the baseline also makes. */
+
+	for (size_t i = 0; i < trial->n_steps; i++) {
+		const struct drill_step *step = &trial->steps[i];
+
+		work->was_target_applied |= step->has_fault && step->is_made;
+		work->has_rejection |= step->is_rejected && step->run == trial->n_runs;
+		if (step->is_made && tallies_add(setup->pool, &made, step->kind) <=
+					 tallies_get(&setup->changes, step->kind))
+			n_expected++;
+	}
+	work->lacks_change = n_expected < setup->changes.total;
+	work->has_extra_change = n_expected < made.total;
+}
+
 int changes_read_trial(const struct setup *setup, size_t number, const size_t *run_starts,
     struct drill_trial *trial, struct error *err)
 {
@@ -261,10 +300,9 @@ int changes_read_trial(const struct setup *setup, size_t number, const size_t *r
 			run++;
 		add_step(setup, &request_log, columns, run, trial);
 		n_copies += is_copy(columns);
-		trial->n_wraps += is_wrap(columns);
-		trial->deleted_key |= strcmp(columns[KIND], DRILL_DELETE) == 0;
 	}
-	trial->lacks_copy = n_copies < setup->n_copies;
+	compare_work(setup, trial);
+	trial->work.lacks_copy = n_copies < setup->n_copies;
 	read_guesses(setup, &request_log, &trial->guesses);
 	request_log_done(&request_log);
 	return rc == 0 ? pool_check(setup->pool, err) : rc;

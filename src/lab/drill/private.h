@@ -41,6 +41,13 @@ struct work_done {
 	size_t n_callers;
 };
 
+/* Counts the keys that the command deleted, in the baseline or in a trial. */
+struct exports {
+	size_t n_deleted; /* The deletion requests, except those for 'unexported_labels'. */
+	size_t n_wrapped; /* The deleted keys that the command wrapped. */
+	size_t n_saved;   /* The deleted keys whose wrapped form is in the command's files. */
+};
+
 /* Contains the settings that all trials share, and the results of the baseline runs. */
 struct setup {
 	const struct drill_request *request;
@@ -69,15 +76,15 @@ struct setup {
 	bool is_lenient;
 	/* The output files that the tested command writes in every baseline run. */
 	struct drill_names outputs;
-	/*
-	 * 'n_wraps' is the number of keys that the tested command wraps in the baseline run.
-	 * 'n_saved' is how many of those wrapped keys it saves to files.
-	 */
-	size_t n_wraps, n_saved;
-	size_t n_copies; /* The baseline's requests that wrap, unwrap, or replicate a key. */
+	struct exports exports;
+	/* The labels of the keys that the baseline deletes but doesn't wrap, such as transport
+	 * keys. */
+	struct drill_names unexported_labels;
+	struct tallies changes; /* The number of changes of each type in the baseline. */
+	size_t n_copies;        /* The baseline's requests that wrap, unwrap, or replicate a key. */
 	/*
 	 * True if the tested command appears to export keys to files and then delete them. We
-	 * assume this if, in the baseline run, it deletes a key but never unwraps or imports one.
+	 * assume this if, in the baseline run, it never unwraps or imports a key.
 	 */
 	bool only_exports;
 	/*

@@ -64,7 +64,7 @@ static void transfer_result(struct channel *channel, struct drill_trial *trial)
 	TRANSFER(channel, trial->continued_after_fault);
 	TRANSFER(channel, trial->had_pending_work);
 	TRANSFER(channel, trial->library);
-	TRANSFER(channel, trial->lacks_copy);
+	TRANSFER(channel, trial->work);
 	TRANSFER(channel, trial->guesses);
 	transfer_text(channel, &trial->command);
 	transfer_text(channel, &trial->pending);

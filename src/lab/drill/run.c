@@ -262,6 +262,29 @@ static int repeat_trials(struct setup *setup, struct drill *drill, struct error 
 	return run_round(setup, drill, from, true, err);
 }
 
+/*
+ * With --only, a repetition can run without its original trial. If it fails, this function runs the
+ * original too, but doesn't list it. Only that comparison shows whether the variation is to blame.
+ */
+static int run_originals(struct setup *setup, struct drill *drill, struct error *err)
+{
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < drill->n_trials; i++) {
+		struct drill_trial *trial = &drill->trials[i];
+		struct drill_trial original = {
+		    trial->name, trial->change, trial->fault, .guess = -1};
+
+		if (!drill_is_repetition(trial) || trial->variant == VARIANT_RERUN ||
+		    trial->verdict == DRILL_SAME)
+			continue;
+		rc = drill_run_workers(
+		    setup, &original, 1, BASELINE_RUNS_MAX + drill->n_trials, DRILL_VERDICTS, err);
+		trial->original_severity = drill_severity(&original);
+	}
+	return rc;
+}
+
 /* --fail-fast doesn't skip these trials, because they show whether a failure rests on a guess. */
 static int try_other_login_behavior(struct setup *setup, struct drill *drill, struct error *err)
 {
@@ -301,6 +324,8 @@ static int drill_script(
 		rc = run_round(setup, drill, 0, true, err);
 	if (rc == 0 && !setup->request->only && !drill->has_stopped)
 		rc = repeat_trials(setup, drill, err);
+	if (rc == 0 && setup->request->only)
+		rc = run_originals(setup, drill, err);
 	return rc == 0 ? try_other_login_behavior(setup, drill, err) : rc;
 }
 

@@ -56,6 +56,8 @@ void drill_state_free(struct drill_state *state);
 MUST_CHECK int drill_state_compare(struct pool *pool, const struct drill_state *baseline,
     const struct drill_state *state, struct drill_differences *differences, struct error *err);
 
+/* Returns true if any cluster has a token key with this reference. */
+bool drill_state_has_key(const struct drill_state *state, uint64_t reference);
 /*
  * Returns the number of secret and private keys that existed before the tested command ran, but no
  * longer exist in any cluster or in KMS.

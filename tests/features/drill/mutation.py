@@ -2,8 +2,8 @@
 """Mutation test: 'localhsm drill' must pass each correct script, and fail it after each edit in edits.py.
 
 Each edit is first shown to be a real bug without the drill. After the edit's failure is injected, the correct script
-must finish its work. The edited script must cause damage, or report success without finishing. Set
-LOCALHSM_TEST_FULL_SIZE=1 to test all scripts and edits.
+must finish its work. The edited script must cause damage, or report success without finishing. The drill may
+name only the causes that the edit lists. Set LOCALHSM_TEST_FULL_SIZE=1 to test all scripts and edits.
 """
 
 import glob
@@ -220,6 +220,7 @@ class MutationTest(signing.SharedLab):
         data = self.drill(script, edit, "--fail-fast")
         self.assertTrue(any(finding["fails"] for finding in data["findings"]), data["summary"])
         self.assertFalse(data["passed"])
+        self.assertEqual([finding for finding in data["findings"] if finding["cause"] not in edit.causes.split()], [])
 
 
 def add_test(script, name, check):

@@ -73,7 +73,6 @@ class KnownFaultsTest(DrillCase):
             "exit-status": [f"{kind}:1:throttled+CLI_EXIT_STATUS" for kind in ("key-generate", "login")]})
         self.assertEqual([finding["depends-on-guess"] for finding in findings], [False, True])
         create, check = (finding["example"] for finding in findings)
-        self.assertEqual([len(example.splitlines()) for example in (create, check)], [7, 4])
         self.estate.write("fixed.sh", f"""label=new
             hsm() {{ {check} }}
             create_key() {{ hsm key generate-symmetric aes --key-length-bytes 32 --label new; }}
@@ -215,7 +214,7 @@ class KnownFaultsTest(DrillCase):
                 (retire.format("saved"), "key-delete:1:killed", "lost", "found only 0 exported keys in those files"),
                 (retire.format("new && mv new saved"), "key-delete:1:killed", "stuck", ""),
                 (f"aes root; {wrap.format('root')} --path saved; {delete.format('root')}", "key-wrap:1:throttled",
-                 "lost", "exported only 0 keys in this run, compared with 1")):
+                 "lost", "exported only 0 in this trial, compared with 1")):
             trial = self.trial(script, name, status=int(verdict == "lost"))
             self.assertEqual(trial["verdict"], verdict, script)
             self.assertIn(cause, " ".join(found["detail"] for found in trial["differences"]))
@@ -317,6 +316,65 @@ class KnownFaultsTest(DrillCase):
         hsm = self.estate.lab_command("status").data["clusters"][0]["hsms"][-1]["hsm-id"]
         self.estate.lab_command("fault", "set", "--hsm-id", hsm, "--kind", "unreachable")
         self.drill("carol", "--only", "user-create:1:lost-write", status=1)
+
+
+class EvidenceTest(DrillCase):
+    def explain(self, script, name):
+        """Returns the trial's result, and the cause of its problem."""
+        finding, = self.run_drill(script, "--only", name).data["findings"]
+        self.finding = finding
+        return finding["verdict"], finding["cause"]
+
+    def test_partial_success_needs_a_request_that_took_effect(self):
+        self.assertEqual(self.explain("carol | cat", "user-create:1:unreachable"), ("silent", "coverage"))
+        hsm = self.estate.lab_command("status").data["clusters"][0]["hsms"][-1]["hsm-id"]
+        self.estate.lab_command("cloudhsmv2", "delete-hsm", "--cluster-id", self.estate.clusters["source"],
+                                "--hsm-id", hsm)
+        self.assertEqual(self.explain("aes new | cat", "key-generate:1:unreachable"), ("silent", "ignored-failure"))
+
+    def test_login_belongs_to_the_request_that_follows_it(self):
+        session = (f"printf '%s\\n' 'login --username alice --role crypto-user --password {PASSWORD}' 'key list' "
+                   "'key delete --filter attr.label=data' | cloudhsm-cli interactive")
+        for script, cause in ((f"{DELETE}; echo deleted", "ignored-failure"), (session, "ignored-failure"),
+                              (f"if alice key list | grep -q label; then {DELETE}; fi", "failed-read")):
+            self.assertEqual(self.explain(script, "login:1:throttled"), ("silent", cause), script)
+
+    def test_key_is_lost_only_if_it_was_both_wrapped_and_deleted(self):
+        def export(label, delete):
+            return f"""alice key generate-symmetric aes --key-length-bytes 32 --label transport --attributes wrap=true
+                aes new
+                alice key wrap aes-no-pad --payload-filter attr.label={label} --wrapping-filter attr.label=transport \\
+                    --path saved && exported=yes
+                for label in {delete}; do alice key delete --filter attr.label=$label; done; true"""
+
+        for label, delete, name, verdict in (
+                ("data", "transport", "key-wrap:1:throttled", "silent"),
+                ("data", "transport kek", "key-wrap:1:throttled", "silent"),
+                ("data", "transport kek ${exported:+data}", "key-wrap:1:throttled", "silent"),
+                ("data", "transport data", "key-wrap:1:throttled", "lost"),
+                ("new", "transport new", "key-generate:1:throttled", "lost"),
+                ("new", "transport new", "key-generate:2:throttled", "silent")):
+            self.assertEqual(self.explain(export(label, delete), name)[0], verdict, (label, delete, name))
+
+    def test_rerun_skips_a_step_only_if_work_is_missing(self):
+        self.assertEqual(self.explain("mkdir begun || exit 0; carol", "user-create:1:throttled"),
+                         ("silent", "skipped-step"))
+        script = f"""set -e
+            hsm=$(localhsm cloudhsmv2 describe-clusters --query Clusters[0].Hsms[0].HsmId --output text)
+            localhsm cloudhsmv2 delete-hsm --cluster-id {self.estate.clusters["source"]} --hsm-id $hsm"""
+        self.assertEqual(self.explain(script, "DeleteHsm:1:lost-answer"), ("silent", "unknown"))
+        self.assertEqual((self.finding.get("likely-cause"), self.finding["example"]), (None, ""))
+
+    def test_only_option_blames_a_guess_only_if_it_makes_the_trial_worse(self):
+        for name, cause in ("lost-answer+REFUSAL_TEXTS", "doubled"), ("throttled+CLI_EXIT_STATUS", "exit-status"):
+            self.assertEqual(self.explain("aes new", "key-generate:1:" + name), ("silent", cause))
+            self.assertEqual(self.finding["depends-on-guess"], cause == "exit-status")
+
+    def test_failed_aws_call_gets_no_advice_about_cloudhsm_cli(self):
+        for script, cause in (("localhsm kms create-key; echo done", "ignored-failure"),
+                              ("aes new && localhsm kms create-key", "doubled")):
+            self.assertEqual(self.explain(script, "CreateKey:1:throttled"), ("silent", cause))
+            self.assertNotRegex(self.finding["advice"] + self.finding["example"], "cloudhsm-cli|error_code")
 
 
 class WaitsTest(DrillCase):

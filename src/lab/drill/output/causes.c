@@ -1,6 +1,6 @@
 /*
- * Infers why a trial failed, based on the injected fault, the command's behavior, and the final
- * state of the estate.
+ * Infers why a trial failed, and groups the trials that have the same problem. Every cause needs
+ * evidence in the trial's requests and final state. Without any, the cause is PROBLEM_UNKNOWN.
  */
 #include "lab/drill/output/private.h"
 
@@ -20,8 +20,6 @@ static enum problem_kind cause_of_guess(const struct drill_trial *trial)
 		return PROBLEM_KMS_CONSISTENCY;
 	if (guess == GUESS_PKCS11_TOKEN_LABEL)
 		return PROBLEM_TOKEN_LABEL;
-	if (trial->library != USES_NO_LIBRARY && guess != GUESS_CLI_EXIT_STATUS)
-		return PROBLEM_LIBRARY_GUESS;
 	if (guess == GUESS_CLI_EXIT_STATUS)
 		return PROBLEM_EXIT_STATUS;
 	if (guess == GUESS_REFUSAL_TEXTS || guess == GUESS_API_MESSAGE ||
@@ -30,7 +28,7 @@ static enum problem_kind cause_of_guess(const struct drill_trial *trial)
 	return guess == GUESS_LIST_ORDER ? PROBLEM_ORDER : PROBLEM_GUESS;
 }
 
-static const struct drill_difference *find_duplicate(const struct drill_trial *trial)
+const struct drill_difference *drill_find_duplicate(const struct drill_trial *trial)
 {
 	for (size_t i = 0; i < trial->differences.count; i++) {
 		if (trial->differences.items[i].damage == DAMAGE_DUPLICATE)
@@ -59,8 +57,7 @@ static bool has_single_copy(const struct drill_trial *trial)
 	return false;
 }
 
-/* Returns true if the HSMs disagree about such a resource. RESOURCE_OTHER matches every type. */
-static bool has_inconsistency(const struct drill_trial *trial, enum drill_resource resource)
+bool drill_has_inconsistency(const struct drill_trial *trial, enum drill_resource resource)
 {
 	for (size_t i = 0; i < trial->differences.count; i++) {
 		const struct drill_difference *found = &trial->differences.items[i];
@@ -75,8 +72,15 @@ static bool has_inconsistency(const struct drill_trial *trial, enum drill_resour
 /* Returns true if the fault let a change report success without reaching every HSM. */
 static bool was_partial_success(const struct drill_trial *trial)
 {
-	return trial->n_runs == 1 && !trial->change->is_read &&
+	return trial->work.was_target_applied &&
 	       (trial->fault == TRIAL_LOST_WRITE || trial->fault == TRIAL_UNREACHABLE);
+}
+
+/* Returns true if the command deleted a resource, and never created the baseline's replacement. */
+static bool has_gap(const struct drill_trial *trial)
+{
+	return drill_find_blamed(trial) && drill_find_damage(trial)->kind == DIFF_MISSING &&
+	       trial->work.lacks_change && !trial->work.has_extra_change;
 }
 
 /*
@@ -85,30 +89,35 @@ static bool was_partial_success(const struct drill_trial *trial)
  */
 static enum problem_kind cause_of_difference(const struct drill_trial *trial)
 {
+	const struct drill_work *work = &trial->work;
+	const bool is_stuck = trial->verdict == DRILL_STUCK;
+	const bool is_partial = was_partial_success(trial);
+
 	if (has_single_copy(trial))
 		return PROBLEM_SINGLE_COPY;
-	if (trial->verdict == DRILL_STUCK && drill_find_blamed(trial))
+	if (is_stuck && has_gap(trial))
 		return PROBLEM_GAP;
 	/* Users are never synchronized, so a rerun must repeat a partial change, not skip it. */
-	if (trial->verdict == DRILL_STUCK && !has_inconsistency(trial, RESOURCE_USER))
+	if (is_stuck && !drill_has_inconsistency(trial, RESOURCE_USER))
 		return PROBLEM_SECOND_RUN;
-	if (has_inconsistency(trial, RESOURCE_OTHER))
+	if (work->was_target_applied && drill_has_inconsistency(trial, RESOURCE_OTHER))
 		return PROBLEM_COVERAGE;
+	if (trial->n_runs == 1 && work->lacks_change && (!is_partial || work->has_rejection))
+		return PROBLEM_IGNORED;
 	if (trial->n_runs == 1)
-		return was_partial_success(trial) ? PROBLEM_COVERAGE : PROBLEM_IGNORED;
-	return trial->differences.items->kind == DIFF_LEFT_OVER ? PROBLEM_LEFT_OVER
-								: PROBLEM_SKIPPED;
+		return is_partial ? PROBLEM_COVERAGE : PROBLEM_UNKNOWN;
+	if (!is_stuck && work->lacks_change && !work->has_rejection)
+		return PROBLEM_SKIPPED;
+	if (work->has_extra_change && trial->differences.items->kind == DIFF_LEFT_OVER)
+		return PROBLEM_LEFT_OVER;
+	return PROBLEM_UNKNOWN;
 }
 
 static enum problem_kind cause_with_right_state(const struct drill_trial *trial)
 {
-	const bool is_call = trial->change && trial->change->is_from_library;
-
 	if (trial->lapse.reason == REASON_IGNORED_ERROR)
-		return is_call ? PROBLEM_IGNORED_CALL : PROBLEM_IGNORED_COMMAND;
-	if (trial->verdict == DRILL_STUCK)
-		return PROBLEM_SECOND_RUN;
-	return is_call ? PROBLEM_NO_CALL_RETRY : PROBLEM_NO_RETRY;
+		return PROBLEM_IGNORED_ERROR;
+	return trial->verdict == DRILL_STUCK ? PROBLEM_SECOND_RUN : PROBLEM_NO_RETRY;
 }
 
 static enum problem_kind cause_in_scenario(const struct drill_trial *trial, bool is_worse)
@@ -128,11 +137,10 @@ static enum problem_kind cause_in_scenario(const struct drill_trial *trial, bool
 	return trial->scenario.kind == SCENARIO_REPLACE ? PROBLEM_REPLACE : PROBLEM_NO_RECOVERY;
 }
 
-static enum problem_kind cause_of(const struct drill_trial *trial)
+enum problem_kind drill_cause(const struct drill_trial *trial)
 {
 	const struct drill_difference *worst =
 	    trial->differences.count > 0 ? trial->differences.items : NULL;
-	const struct drill_step *blamed = drill_find_blamed(trial);
 	/*
 	 * Some trials repeat an earlier trial with one condition changed, such as a guess. We blame
 	 * the changed condition only if the result is worse than that of the earlier trial.
@@ -160,38 +168,17 @@ static enum problem_kind cause_of(const struct drill_trial *trial)
 	if (!worst)
 		return cause_with_right_state(trial);
 	if (trial->change->is_read && (trial->continued_after_fault || trial->n_runs == 1))
-		return trial->change->is_operation ? PROBLEM_IGNORED : PROBLEM_READ;
+		return trial->change->is_query ? PROBLEM_READ : PROBLEM_IGNORED;
 	if (worst->kind == DIFF_LOST)
-		return trial->lacks_copy ? PROBLEM_NOT_COPIED : PROBLEM_DELETED;
-	if (blamed && was_partial_success(trial) && strcmp(blamed->command, trial->command) != 0)
-		return PROBLEM_COVERAGE;
-	/* Without a second attempt at the failed request, no retry caused the duplicate. */
-	if (blamed && trial->n_runs == 1 && trial->variant != VARIANT_RERUN &&
-	    strcmp(blamed->kind, trial->change->kind) != 0)
-		return cause_of_difference(trial);
-	return find_duplicate(trial) ? PROBLEM_DUPLICATE : cause_of_difference(trial);
-}
-
-struct cause_key drill_cause(const struct drill_trial *trial)
-{
-	struct cause_key key = {cause_of(trial), RESOURCE_OTHER, -1};
-	const struct drill_difference *duplicate = find_duplicate(trial);
-
-	if (key.cause == PROBLEM_GUESS || key.cause == PROBLEM_WORDING ||
-	    key.cause == PROBLEM_LIBRARY_GUESS)
-		key.guess = trial->guess;
-	else if (key.cause == PROBLEM_DUPLICATE && duplicate)
-		key.resource = duplicate->resource;
-	else if (key.cause == PROBLEM_COVERAGE && has_inconsistency(trial, RESOURCE_USER))
-		key.resource = RESOURCE_USER;
-	else if (key.cause == PROBLEM_COVERAGE)
-		key.resource = trial->differences.items->resource;
-	return key;
+		return trial->work.lacks_copy ? PROBLEM_NOT_COPIED : PROBLEM_DELETED;
+	if (drill_find_duplicate(trial) && trial->work.has_extra_change)
+		return PROBLEM_DUPLICATE;
+	return cause_of_difference(trial);
 }
 
 const char *drill_likely_cause(const struct drill_trial *trial)
 {
-	return cause_of(trial) <= PROBLEM_NOT_INJECTED ? drill_advice(trial)->title : NULL;
+	return drill_cause(trial) <= PROBLEM_NOT_INJECTED ? drill_advice(trial)->title : NULL;
 }
 
 const char *drill_headline(const struct drill_trial *trial)
@@ -203,7 +190,7 @@ const char *drill_headline(const struct drill_trial *trial)
 		return blamed && blamed->run > (trial->variant == VARIANT_RERUN ? 0 : 1)
 			   ? "A rerun deletes the only copy of a key"
 			   : "The command destroys the only copy of a key";
-	if (!drill_likely_cause(trial))
+	if (drill_advice(trial)->title && !drill_likely_cause(trial))
 		return drill_advice(trial)->title;
 	if (trial->lapse.reason == REASON_NO_RECOVERY)
 		return "The application doesn't recover from a temporary failure";
@@ -223,15 +210,8 @@ const char *drill_headline(const struct drill_trial *trial)
 		   : "The command reports success after it skips an operation";
 }
 
-bool drill_depends_on_guess(const struct drill_view *view, const struct drill_trial *trial)
+bool drill_depends_on_guess(const struct drill_trial *trial)
 {
-	/*
-	 * A trial can both inject a fault and reverse a guess. To blame the guess, we need to
-	 * compare with a trial that injects only the fault. That comparison isn't possible if the
-	 * user ran a single trial with --only.
-	 */
-	if (view->shows_output && trial->change)
-		return false;
 	return trial->guess >= 0 && drill_severity(trial) > trial->original_severity;
 }
 
@@ -244,19 +224,20 @@ static bool is_finding(const struct drill_view *view, const struct drill_trial *
 bool drill_is_in_finding(
     const struct drill_view *view, const struct drill_trial *lead, const struct drill_trial *trial)
 {
-	struct cause_key a, b;
+	const enum problem_kind cause = drill_cause(lead);
 
-	if (!is_finding(view, trial))
+	if (!is_finding(view, trial) || drill_cause(trial) != cause)
 		return false;
-	a = drill_cause(lead);
-	b = drill_cause(trial);
-	return a.cause == b.cause && a.resource == b.resource && a.guess == b.guess &&
-	       strcmp(drill_headline(lead), drill_headline(trial)) == 0;
+	if ((cause == PROBLEM_GUESS || cause == PROBLEM_WORDING) && lead->guess != trial->guess)
+		return false;
+	return strcmp(drill_headline(lead), drill_headline(trial)) == 0 &&
+	       strcmp(drill_advice(lead)->sentence, drill_advice(trial)->sentence) == 0;
 }
 
 int drill_named_guess(const struct drill_trial *lead)
 {
-	return cause_of(lead) == PROBLEM_NO_LOGIN ? GUESS_PKCS11_LOGIN_AFTER_OUTAGE : lead->guess;
+	return drill_cause(lead) == PROBLEM_NO_LOGIN ? GUESS_PKCS11_LOGIN_AFTER_OUTAGE
+						     : lead->guess;
 }
 
 size_t drill_problem_number(const struct problems *problems, const struct drill_trial *trial)
@@ -268,12 +249,11 @@ size_t drill_problem_number(const struct problems *problems, const struct drill_
 	return 0;
 }
 
-static int compare_leads(const void *left, const void *right, void *context)
+static int compare_leads(const void *left, const void *right)
 {
-	const struct drill_view *view = ((const struct problems *)context)->view;
 	const struct drill_trial *a = *(const struct drill_trial *const *)left;
 	const struct drill_trial *b = *(const struct drill_trial *const *)right;
-	int order = COMPARE(drill_depends_on_guess(view, a), drill_depends_on_guess(view, b));
+	int order = COMPARE(drill_depends_on_guess(a), drill_depends_on_guess(b));
 
 	if (order == 0)
 		order = COMPARE(drill_severity(b), drill_severity(a));
@@ -294,7 +274,7 @@ struct problems drill_find_problems(const struct drill_view *view)
 			 drill_severity(trial) > drill_severity(problems.leads[number - 1]))
 			problems.leads[number - 1] = trial;
 	}
-	qsort_r((void *)problems.leads, problems.count, sizeof(const struct drill_trial *),
-	    compare_leads, &problems);
+	qsort((void *)problems.leads, problems.count, sizeof(const struct drill_trial *),
+	    compare_leads);
 	return problems;
 }

@@ -172,10 +172,6 @@ static void put_status(
 	for (size_t i = 0; i < trial->n_runs; i++) {
 		page_say(page, "%s", i > 0 ? " " : "");
 		say_status(page, drill, trial, i);
-		if (trial->runs[i].advanced_clock)
-			page_say(page, " The command appeared to be waiting for a background "
-				       "operation, so the drill advanced the simulator's clock to "
-				       "let the operation finish.");
 	}
 	page_fact(page, "Outcome");
 }
@@ -409,8 +405,8 @@ static void put_other_trials(
 }
 
 /*
- * Prints how to reproduce and fix the problem. If the tested command failed again when it was
- * retried, also prints the retry's output, which shows the error that an operator would see.
+ * Prints how to reproduce and fix the problem. Also prints the last lines of each run that the
+ * drill stopped, and of a rerun that failed, because they show what an operator would see.
  */
 static void put_next_steps(
     struct page *page, const struct drill_view *view, const struct drill_trial *trial)
@@ -421,8 +417,12 @@ static void put_next_steps(
 	if (drill_severity(trial) >= DRILL_STUCK || trial->verdict >= view->fail_on)
 		put_advice(page, trial);
 	put_guesses(page, trial);
+	for (size_t i = 0; i < last; i++) {
+		if (trial->runs[i].timed_out)
+			put_output(page, trial, i, false);
+	}
 	if (trial->scenario.kind != SCENARIO_NONE || trial->variant == VARIANT_LAG ||
-	    (last > 0 && trial->runs[last].status != 0))
+	    trial->runs[last].timed_out || (last > 0 && trial->runs[last].status != 0))
 		put_output(page, trial, last, false);
 }
 
@@ -505,7 +505,7 @@ void drill_put_findings(struct page *page, const struct problems *problems)
 	size_t n_certain = 0;
 
 	for (size_t i = 0; i < problems->count; i++)
-		n_certain += !drill_depends_on_guess(problems->view, problems->leads[i]);
+		n_certain += !drill_depends_on_guess(problems->leads[i]);
 	for (size_t i = 0; i < problems->count; i++) {
 		if (i == n_certain)
 			page_put(page, PAGE_HEADING,

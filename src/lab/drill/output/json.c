@@ -126,7 +126,7 @@ JSON_ROW(put_trial, TRIAL_COLUMNS, const struct drill_view *view, const struct d
 	X(BOOL, "fails", drill_severity(lead) >= view->fail_on)                                    \
 	IF(drill_named_guess(lead) >= 0, TEXT, "guess",                                            \
 	    guess_name((enum guess_id)drill_named_guess(lead)))                                    \
-	X(BOOL, "depends-on-guess", drill_depends_on_guess(view, lead) || lead->lapse.lacks_login) \
+	X(BOOL, "depends-on-guess", drill_depends_on_guess(lead) || lead->lapse.lacks_login)       \
 	X(TEXT, "title", drill_headline(lead))                                                     \
 	X(NONEMPTY, "likely-cause", drill_likely_cause(lead))                                      \
 	X(APPENDED, "advice", drill_append_fix(lead, &text))                                       \

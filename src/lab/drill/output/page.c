@@ -93,7 +93,7 @@ static void put_guess_count(struct page *page, const struct drill_view *view)
 
 		if (drill_severity(trial) >= view->fail_on) {
 			n_failed++;
-			n_guessed += drill_depends_on_guess(view, trial);
+			n_guessed += drill_depends_on_guess(trial);
 		}
 	}
 	if (n_guessed > 0 && n_guessed == n_failed)
@@ -136,7 +136,7 @@ static void put_problem_titles(struct page *page, const struct drill_view *view)
 		const struct drill_trial *lead = problems.leads[i];
 		char line[200];
 
-		if (drill_depends_on_guess(view, lead))
+		if (drill_depends_on_guess(lead))
 			(void)snprintf(line, sizeof(line),
 			    "Problem %zu: %s (only if the guess %s is wrong).", i + 1,
 			    drill_headline(lead), guess_name((enum guess_id)lead->guess));

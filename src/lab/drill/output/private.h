@@ -94,12 +94,12 @@ enum problem_kind {
 	PROBLEM_EXIT_STATUS,
 	PROBLEM_WORDING,
 	PROBLEM_ORDER,
-	/* The tested command relies on a guess that has no more specific problem type. */
-	PROBLEM_GUESS,
 	PROBLEM_TOKEN_LABEL,
 	PROBLEM_KMS_CONSISTENCY,
-	PROBLEM_LIBRARY_GUESS, /* The equivalent of PROBLEM_GUESS for a library. */
 	PROBLEM_NOT_INJECTED,
+	PROBLEM_UNKNOWN, /* The trial's requests and final state show no cause. */
+	/* The tested command relies on a guess that has no more specific problem type. */
+	PROBLEM_GUESS,
 	PROBLEM_NO_LOGIN, /* A process never recovered, because it didn't log in again. */
 	/* A process never recovered, but only when the library logged in again by itself. */
 	PROBLEM_LOGIN_SURVIVES,
@@ -121,35 +121,29 @@ enum problem_kind {
 	PROBLEM_LEFT_OVER,
 	PROBLEM_SECOND_RUN,
 	PROBLEM_NO_RETRY,
-	/* The equivalent of PROBLEM_NO_RETRY for a library call. */
-	PROBLEM_NO_CALL_RETRY,
-	/* The trial's reason is REASON_IGNORED_ERROR, for a command or for a library call. */
-	PROBLEM_IGNORED_COMMAND,
-	PROBLEM_IGNORED_CALL,
-};
-/* Identifies the cause of a failure. Trials with one cause and headline are one problem. */
-struct cause_key {
-	enum problem_kind cause;
-	enum drill_resource resource;
-	int guess;
+	PROBLEM_IGNORED_ERROR, /* The trial's reason is REASON_IGNORED_ERROR. */
 };
 /* Infers why a trial failed. The result is meaningless if the trial passed on the first attempt. */
-struct cause_key drill_cause(const struct drill_trial *trial);
+enum problem_kind drill_cause(const struct drill_trial *trial);
 /* Returns a title that states the outcome of a failed trial. */
 const char *drill_headline(const struct drill_trial *trial);
-/* Returns the inferred reason for that outcome, or NULL if the headline needs none. */
+/* Returns the inferred reason for that outcome, or NULL if none is needed or known. */
 const char *drill_likely_cause(const struct drill_trial *trial);
 /* Returns the first step that is blamed for the trial's damage, or NULL. */
 const struct drill_step *drill_find_blamed(const struct drill_trial *trial);
+/* Returns the first difference that is a duplicate, or NULL. */
+const struct drill_difference *drill_find_duplicate(const struct drill_trial *trial);
+/* Returns true if the HSMs disagree about such a resource. RESOURCE_OTHER matches every type. */
+bool drill_has_inconsistency(const struct drill_trial *trial, enum drill_resource resource);
 /* Returns true if the trial reversed a guess, and had a worse result because of that. */
-bool drill_depends_on_guess(const struct drill_view *view, const struct drill_trial *trial);
+bool drill_depends_on_guess(const struct drill_trial *trial);
 /* Returns the guess that a problem's report names, or -1 if there is none. */
 int drill_named_guess(const struct drill_trial *lead);
-/* Returns true if the trials 'trial' and 'lead' are reported as the same problem. */
+/* Returns true if the two trials are one problem, with the same cause, headline, and fix. */
 bool drill_is_in_finding(
     const struct drill_view *view, const struct drill_trial *lead, const struct drill_trial *trial);
 
-/* More than the number of distinct values of struct cause_key. */
+/* More than the number of distinct problems. */
 #define PROBLEMS_MAX 512
 /*
  * The problems that a drill found, in the order in which every format numbers them. Problems that
@@ -167,18 +161,17 @@ size_t drill_problem_number(const struct problems *problems, const struct drill_
 
 /* advice.c */
 struct drill_advice {
-	const char *cause; /* The name of the failure's cause in JSON output. */
-	const char *title;
-	const char *sentence; /* The recommended fix. */
-	/* An example for a shell script, or NULL if the fix depends on the application's library.
-	 */
-	const char *example;
+	const char *cause;       /* The name of the failure's cause in JSON output. */
+	const char *title;       /* NULL if the report only describes the outcome. */
+	const char *sentence;    /* The recommended fix. */
+	const char *sample;      /* Shell code that shows the fix, or NULL. */
+	bool has_library_advice; /* True if the fix depends on the application's library. */
 };
 /* Returns the static description of why a trial failed, and of the recommended fix. */
 const struct drill_advice *drill_advice(const struct drill_trial *trial);
 /* Appends the recommended fix, including the advice for the library that the process loaded. */
 void drill_append_fix(const struct drill_trial *trial, struct bytes *out);
-/* Returns the example of the fix for the library that the process loaded, or "" if none suits. */
+/* Returns a code sample of the fix, or "" if none suits the trial. */
 const char *drill_example(const struct drill_trial *trial);
 
 /* grid.c */

@@ -2,6 +2,7 @@
 #include "lab/drill/state/private.h"
 
 #include "base/plural.h"
+#include "localhsm/key.h"
 
 #include <assert.h>
 
@@ -33,6 +34,13 @@ static bool is_lost(const struct state_comparison *c, const struct known_value *
 	enum material_kind left = kept ? kept->material : NO_MATERIAL;
 
 	return baseline && left < baseline->material && left < old->material;
+}
+
+bool drill_state_has_key(const struct drill_state *state, uint64_t reference)
+{
+	char text[KEY_REFERENCE_SIZE];
+
+	return state_find_value(state, key_reference_text(reference, text)) != NULL;
 }
 
 size_t drill_state_count_removed(const struct drill_state *state)
@@ -95,6 +103,8 @@ static void report_pair(
 {
 	const char *was = bytes_text(&baseline->inconsistency),
 		   *is = bytes_text(&item->inconsistency);
+	const enum drill_damage damage = classify_change(c, baseline, item);
+	enum drill_difference_kind kind = DIFF_CHANGED;
 
 	if (strcmp(was, is) != 0) {
 		bytes_append_text(&c->detail, *is ? is : "is consistent across HSMs");
@@ -103,16 +113,18 @@ static void report_pair(
 			    ". By comparison, in the baseline run, this resource ends up "
 			    "inconsistent because it %s",
 			    was);
-		report(c, *was ? DIFF_CHANGED : DIFF_INCONSISTENT, item,
-		    classify_change(c, baseline, item));
-		return;
+		else
+			kind = DIFF_INCONSISTENT;
+	} else {
+		for (const char *a = bytes_text(&baseline->properties),
+				*b = bytes_text(&item->properties);
+		     *a || *b; a = state_next_property(a), b = state_next_property(b)) {
+			if (strcmp(a, b) != 0)
+				append_change(&c->detail, a, b);
+		}
 	}
-	for (const char *a = bytes_text(&baseline->properties), *b = bytes_text(&item->properties);
-	     *a || *b; a = state_next_property(a), b = state_next_property(b)) {
-		if (strcmp(a, b) != 0)
-			append_change(&c->detail, a, b);
-	}
-	report(c, DIFF_CHANGED, item, classify_change(c, baseline, item));
+	report(c, kind, item, damage)->is_locked =
+	    item->resource == RESOURCE_USER && damage == DAMAGE_LOSS;
 }
 
 static size_t count_items(const struct drill_state *state, const char *subject)

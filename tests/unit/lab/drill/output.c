@@ -71,6 +71,7 @@ static struct drill_trial *add(
 	    .guess = -1,
 	    .verdict = verdict,
 	    .was_injected = true,
+	    .work = {.was_target_applied = true, .has_extra_change = true},
 	    .command = changes[change].command,
 	    .runs = {{has_failed, false, "first\n"}, {verdict == DRILL_STUCK, false, "second\n"}},
 	    .n_runs = has_failed ? 2 : 1,
@@ -312,6 +313,17 @@ START_TEST(report_mentions_skipped_missed_and_timed_out_trials)
 }
 END_TEST
 
+START_TEST(output_of_a_stopped_run_is_shown_even_if_the_rerun_works)
+{
+	struct drill_trial *trial = add("user-create:1:refuses", 0, TRIAL_REFUSES, DRILL_STUCK);
+
+	trial->differences.count = 0;
+	trial->runs[0].timed_out = true;
+	trial->runs[1].status = 0;
+	find(page(PAGE_TEXT), "The first run printed:\n\n  | first\n");
+}
+END_TEST
+
 START_TEST(user_text_is_escaped_in_every_format)
 {
 	add_each_verdict();
@@ -402,6 +414,7 @@ int main(void)
 	tcase_add_test(tests, details_are_truncated_unless_full_output_is_requested);
 	tcase_add_test(tests, problem_names_its_guess_and_the_probe_script);
 	tcase_add_test(tests, report_mentions_skipped_missed_and_timed_out_trials);
+	tcase_add_test(tests, output_of_a_stopped_run_is_shown_even_if_the_rerun_works);
 	tcase_add_test(tests, user_text_is_escaped_in_every_format);
 	tcase_add_test(tests, text_has_one_headline_which_is_at_the_end_with_the_problems);
 	tcase_add_test(tests, pass_has_its_caveats_below_the_banner_and_no_legend_of_faults);
