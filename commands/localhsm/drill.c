@@ -698,9 +698,9 @@ static void write_details(struct bytes *text)
 	    "succeeds or never reaches an HSM, the drill shows the output of both commands and the "
 	    "libraries' errors, and exits with status 1 even with '--fail-on never'.",
 
-	    "If all of the baseline's API requests went to Regions without resources, while "
-	    "another Region has some, the drill fails, because the command probably found nothing "
-	    "to do. If the command also used an HSM, the drill only warns.",
+	    "If the baseline looked for resources only in Regions that have none, while another "
+	    "Region has some, the drill fails, because the command probably found nothing to do. "
+	    "If the command also used an HSM, the drill only warns.",
 
 	    "If one of localhsm's guesses about AWS affects your command, the drill adds a trial "
 	    "that simulates what happens if the guess is wrong. The trial is named 'guess:NAME', "

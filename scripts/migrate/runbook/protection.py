@@ -9,6 +9,9 @@ from .cluster import Cluster
 from .plan import QUORUM_SERVICES, Plan
 from .report import Report
 
+HOW_TO_ENFORCE = ("Give every client, including your own, a certificate that the destination trusts. Then log in to "
+                  "the destination as the user named 'admin', and run 'cluster mtls set-enforcement --level cluster'.")
+
 
 def report_missing_mfa(source: Cluster, destination: Cluster, plan: Plan, report: Report) -> None:
     for name in plan.users:
@@ -47,8 +50,8 @@ def compare_mtls(source: Cluster, destination: Cluster, report: Report, is_clone
                     "'cluster mtls register-trust-anchor'.")
     elif wanted - actual:
         report.note("The source has trust anchors for mutual TLS, which aren't migrated. Register the trust "
-                    "anchors on the destination. If the source enforces mutual TLS, also run 'cluster mtls "
-                    "set-enforcement --level cluster' on the destination.")
+                    "anchors on the destination. If the source enforces mutual TLS, the destination must "
+                    "enforce it too. " + HOW_TO_ENFORCE)
     if actual - wanted:
         report.note("The destination has trust anchors for mutual TLS that the source doesn't have. Make sure that "
                     "you want the destination to accept client certificates from those CAs.")
@@ -56,8 +59,7 @@ def compare_mtls(source: Cluster, destination: Cluster, report: Report, is_clone
         was_enforced, is_enforced = bool(wanted) and enforces_mtls(source), enforces_mtls(destination)
         if was_enforced and not is_enforced:
             add_note = report.fail if is_clone else report.note
-            add_note("The source enforces mutual TLS, but the destination doesn't. Run 'cluster mtls "
-                     "set-enforcement --level cluster' on the destination.")
+            add_note("The source enforces mutual TLS, but the destination doesn't. " + HOW_TO_ENFORCE)
         elif is_enforced and not was_enforced:
             report.note("The destination is stricter than the source: it enforces mutual TLS. Before cutover, "
                         "install a trusted client certificate on every client.")
