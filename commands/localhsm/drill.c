@@ -633,8 +633,8 @@ static void write_details(struct bytes *text)
 	    "The report names a likely cause only if the trial's requests and final state show it. "
 	    "Otherwise, it has only the facts and a general fix. In JSON, such a problem has no "
 	    "field 'likely-cause', and its field 'cause' is 'unknown', or 'guess' if the problem "
-	    "occurs only under a guess's alternative behavior. The field 'example' is empty if the "
-	    "fix has no code sample.",
+	    "occurs under a guess's alternative behavior without any fault. The field 'example' is "
+	    "empty if the fix has no code sample.",
 
 	    "A process that uses a CloudHSM library has never recovered if it ends with three or "
 	    "more failed calls after the fault, and the command exits with status 0 or times out "

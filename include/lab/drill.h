@@ -297,6 +297,7 @@ bool drill_is_repetition(const struct drill_trial *trial);
 /* Returns the worst difference that counts as damage, or NULL. */
 const struct drill_difference *drill_find_damage(const struct drill_trial *trial);
 bool drill_has_damage(const struct drill_trial *trial);
+bool drill_locks_user(const struct drill_trial *trial);
 bool drill_has_timeout(const struct drill_trial *trial);
 /*
  * Returns the severity of a trial's result, for comparison with the --fail-on threshold. The

@@ -19,7 +19,8 @@ void client_tell_trial(const struct client *client, enum password_use use,
 {
 	const struct trial_port *trial = client->ports->trial;
 
-	if (trial && trial->password)
+	/* KMS is the only client with an anchor. The tested command never learns its password. */
+	if (trial && trial->password && !client->anchor)
 		trial->password(use, password, verifier->salt);
 }
 

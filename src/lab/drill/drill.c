@@ -54,6 +54,15 @@ bool drill_has_damage(const struct drill_trial *trial)
 	return drill_find_damage(trial) != NULL;
 }
 
+bool drill_locks_user(const struct drill_trial *trial)
+{
+	for (size_t i = 0; i < trial->differences.count; i++) {
+		if (trial->differences.items[i].is_locked)
+			return true;
+	}
+	return false;
+}
+
 bool drill_has_timeout(const struct drill_trial *trial)
 {
 	for (size_t i = 0; i < trial->n_runs; i++) {

@@ -133,17 +133,18 @@ EDITS = {
         "a last line that hides the status": Edit("|| add", "|| add\necho done", "throttled create-hsm",
                                                   causes="ignored-failure"),
     },
+    # The cause 'guess' is true of this script, because it expects a new key to be usable at once.
     "kms-key.py": {
         "the alias stands for the key": Edit(KEY, """if any(alias["AliasName"] == "alias/orders"
        for alias in kms.list_aliases()["Aliases"]):\n    raise SystemExit\nkey = create()""", "killed CreateKey",
-                                             causes="doubled"),
+                                             causes="doubled guess"),
         "the key stands for the alias": Edit(KEY, "if find():\n    raise SystemExit\nkey = create()",
-                                             "throttled CreateAlias", causes="skipped-step"),
+                                             "throttled CreateAlias", causes="skipped-step guess"),
         "any error means not found": Edit(KEY, "try:\n    key = find() or create()\nexcept Exception:\n"
                                           "    key = create()", "throttled ListKeys", "again",
-                                          causes="failed-read doubled"),
+                                          causes="failed-read doubled guess"),
         "any error means exists": Edit(ALIAS, "import contextlib\nwith contextlib.suppress(Exception):\n"
-                                       "    kms.create_alias", "throttled CreateAlias", causes="ignored-failure"),
+                                       "    kms.create_alias", "throttled CreateAlias", causes="ignored-failure guess"),
     },
     "token-key.py": {
         "no guard": Edit(TOKEN_KEY, "generate()", "killed C_GenerateKey", causes="doubled"),

@@ -81,6 +81,11 @@ hsm login --username admin --role admin --password {PASSWORD}
 hsm quorum token-sign generate --service quorum --token token
 localhsm approve token
 hsm {SET_VALUE} quorum --approval token"""
+REGISTER_ANCHOR = """set -e
+[ -e ca.pem ] || openssl req -x509 -newkey ec -pkeyopt group:P-256 -nodes -keyout ca.key -subj /CN=ca -out ca.pem
+register() { cloudhsm-cli cluster mtls register-trust-anchor --path ca.pem; }
+coverage() { cloudhsm-cli cluster mtls list-trust-anchors | jq -r '.data.trust_anchors[]."cluster-coverage"'; }
+BODY"""
 COPY_BACKUP = """set -e
 source=$(localhsm cloudhsmv2 describe-backups --query 'Backups[0].BackupId' --output text)
 localhsm cloudhsmv2 copy-backup-to-region --backup-id "$source" --destination-region eu-west-1
@@ -188,6 +193,10 @@ ROWS = {
                         f"cloudhsm-cli {SET_VALUE} user", f"cloudhsm-cli {SET_VALUE} user\n" * 2, login=ADMIN),
     "value of the quorum service": Row("", "coverage", "quorum-set-value:1:lost-write", "set -e\nBODY",
                                        f"cloudhsm-cli {SET_VALUE} quorum", SET_WITH_APPROVAL, login=ADMIN),
+    "partial trust anchor": Row("", "coverage", "mtls-register:1:refuses", REGISTER_ANCHOR,
+                                '[ -n "$(coverage)" ] || register',
+                                '[ -n "$(coverage)" ] || register\n[ "$(coverage)" = full ] || register || true\n'
+                                '[ "$(coverage)" = full ]', login=ADMIN),
     "wait for a backup": Row("", "missing-wait", "waits", COPY_BACKUP, "is_ready", "until is_ready; do :; done"),
 }
 

@@ -370,6 +370,33 @@ class EvidenceTest(DrillCase):
             self.assertEqual(self.explain("aes new", "key-generate:1:" + name), ("silent", cause))
             self.assertEqual(self.finding["depends-on-guess"], cause == "exit-status")
 
+    def test_fault_under_a_guess_has_the_cause_that_its_requests_show(self):
+        self.assertEqual(self.explain("mkdir begun || exit 0; aes new", "key-generate:1:refuses+PARTIAL_CHANGE"),
+                         ("silent", "skipped-step"))
+        self.assertTrue(self.finding["depends-on-guess"])
+
+    def test_damage_is_blamed_on_a_request_that_can_cause_it(self):
+        restore = """backup=$(localhsm cloudhsmv2 describe-backups --query Backups[0].BackupId --output text)
+            new=$(localhsm cloudhsmv2 create-cluster --hsm-type hsm2m.medium --mode FIPS --source-backup-id $backup \\
+                --subnet-ids subnet-0000001a --query '[Cluster.ClusterId, keys(Cluster.SubnetMapping)[0]]')
+            localhsm cloudhsmv2 create-hsm --cluster-id $(jq -r '.[0]' <<<$new) \\
+                --availability-zone $(jq -r '.[1]' <<<$new)"""
+        alias = """key=$(localhsm kms create-key --query KeyMetadata.KeyId --output text)
+            localhsm kms create-alias --alias-name alias/new --target-key-id $key"""
+        for script, name, blamed in ((restore, "CreateHsm:1:throttled", [(2, "create-cluster")]),
+                                     (alias, "CreateAlias:1:throttled", [(2, "create-key")])):
+            trial = self.drill("set -e\n" + script, "--lag", "none", "--only", name, status=1)[name]
+            self.assertEqual([(step["run"], step["command"].split()[2]) for step in trial["steps"]
+                              if "caused-damage" in step], blamed)
+
+    def test_lost_password_is_blamed_on_the_run_that_had_the_fault(self):
+        self.estate.write("pw", PASSWORD)
+        script = """set -e; new=$(openssl rand -hex 8); export CLOUDHSM_ROLE=admin CLOUDHSM_PIN=admin:$(cat pw)
+            cloudhsm-cli user change-password --username admin --role admin --password $new; echo $new >pw"""
+        trial, = self.estate.run("localhsm", "drill", "--only", "user-change-password:1:refuses", "--", "bash", "-c",
+                                 script).data["trials"]
+        self.assertEqual([(step["run"], "caused-damage" in step) for step in trial["steps"]], [(1, True), (2, False)])
+
     def test_failed_aws_call_gets_no_advice_about_cloudhsm_cli(self):
         for script, cause in (("localhsm kms create-key; echo done", "ignored-failure"),
                               ("aes new && localhsm kms create-key", "doubled")):

@@ -1,6 +1,8 @@
 /* Finds the requests that caused a trial's damage, and shortens the list of steps around them. */
 #include "lab/drill/checks.h"
 
+#include "base/text.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -55,6 +57,23 @@ static bool may_set_label(const struct drill_step *step, const struct drill_diff
 	       has_word(damage->subject, label, '"') || strstr(damage->subject, NAME_VARIES);
 }
 
+static bool mentions(const struct drill_step *step, const char *noun)
+{
+	return strstr(step->kind, noun) != NULL;
+}
+
+/* Distinguishes the resources that share a row of 'suspects', such as a KMS key and its alias. */
+static bool can_cause(const struct drill_step *step, const struct drill_difference *damage)
+{
+	/* A rerun's password isn't the lost one, because no fault kept the rerun from saving it. */
+	if (damage->kind == DIFF_LOCKED_OUT)
+		return step->run == 1;
+	if (damage->resource == RESOURCE_CLUSTER)
+		return mentions(step, "Hsm") == (damage->kind == DIFF_CHANGED);
+	return mentions(step, "Alias") == starts_with(damage->subject, "the alias ") &&
+	       mentions(step, "KeyStore") == starts_with(damage->subject, "the custom key store ");
+}
+
 static enum drill_blame blame_step(
     const struct drill_step *step, const struct drill_difference *damage)
 {
@@ -65,7 +84,8 @@ static enum drill_blame blame_step(
 	    (damage->damage == DAMAGE_LOSS ? strcmp(step->kind, "user-delete") == 0
 					   : may_set_label(step, damage)))
 		return BLAME_LIKELY;
-	if (!step->is_made || !kinds || !has_word(kinds, step->kind, ' '))
+	if (!step->is_made || !kinds || !has_word(kinds, step->kind, ' ') ||
+	    !can_cause(step, damage))
 		return BLAME_NONE;
 	/* A label can move to another key, so only the reference identifies a lost key. */
 	if (damage->reference && step->deleted_key)
@@ -133,7 +153,9 @@ static void shorten(struct drill_trial *trial)
 
 void steps_explain(struct drill_trial *trial)
 {
-	const struct drill_difference *worst = drill_find_damage(trial);
+	/* Failed logins lock a user out, and they aren't among the steps. */
+	const struct drill_difference *worst =
+	    drill_locks_user(trial) ? NULL : drill_find_damage(trial);
 
 	for (size_t i = 0; worst && i < trial->differences.count; i++) {
 		const struct drill_difference *damage = &trial->differences.items[i];

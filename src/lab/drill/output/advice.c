@@ -20,9 +20,9 @@ extern const char sample_check_response[], sample_create_key[], sample_delete_ke
     sample_sunpkcs11[];
 
 #define RECONNECT_IN_PKCS11                                                                        \
-	"Call C_CloseAllSessions first, and then open a session, log in, and find your keys. "     \
-	"That works whether or not the login survived. If you can't change the code, restart the " \
-	"application when a health check that uses a key fails."
+	"Call C_CloseAllSessions first, and then open a session, log in, and find your "           \
+	"keys. That works whether or not the login survived. If you can't change the "             \
+	"code, restart the application when a health check that uses a key fails."
 
 static const struct {
 	const char *sentence, *sample;
@@ -32,12 +32,13 @@ static const struct {
     [USES_OPENSSL] = {"The CloudHSM OpenSSL provider and engine log in again by themselves."},
     [USES_PKCS11] = {RECONNECT_IN_PKCS11},
     [USES_LIBP11] =
-	{"Because this application uses libp11, the simplest way is to configure the CloudHSM "
-	 "OpenSSL provider or engine instead, which log in again by themselves."},
+	{"Because this application uses libp11, the simplest way is to configure the "
+	 "CloudHSM OpenSSL provider or engine instead, which log in again by themselves."},
     [USES_PYKCS11] = {RECONNECT_IN_PKCS11, sample_pykcs11},
-    [USES_SUNPKCS11] = {"This application uses SunPKCS11. Use the CloudHSM JCE provider instead, "
-			"or load the keystore again after an error.",
-	sample_sunpkcs11},
+    [USES_SUNPKCS11] =
+	{"This application uses SunPKCS11. Use the CloudHSM JCE provider instead, or load "
+	 "the keystore again after an error.",
+	    sample_sunpkcs11},
 };
 
 /* Returns true if the fault was injected into a request of this type. */
@@ -124,34 +125,27 @@ static bool creates_key_again_in_cli(const struct drill_trial *trial)
 	       strcmp(blamed->kind, "key-set-attribute") != 0;
 }
 
-static bool locks_user(const struct drill_trial *trial)
-{
-	for (size_t i = 0; i < trial->differences.count; i++) {
-		if (trial->differences.items[i].is_locked)
-			return true;
-	}
-	return false;
-}
-
 #define CHECK_ERROR_CODE                                                                           \
-	"Check the 'error_code' field of every response, and stop as soon as a step fails. A "     \
-	"pipeline can hide the exit status, and a piped interactive session continues after an "   \
-	"error."
+	"Stop as soon as a response is empty or its 'error_code' field isn't 0. A "                \
+	"pipeline can hide the exit status, and a piped interactive session continues "            \
+	"after an error."
 #define CHECK_RESULT                                                                               \
-	"Check the result of every request. If a request fails, retry it or exit with a nonzero "  \
-	"status. In a shell script, a pipeline or a command substitution can hide a failure."
+	"Check the result of every request. If a request fails, retry it or exit with a "          \
+	"nonzero status. In a shell script, a pipeline or a command substitution can hide "        \
+	"a failure."
 #define ALLOW_FAILED_REQUESTS                                                                      \
-	" If the command tests a service that reports a failed request to its caller, or if it "   \
-	"skips the operation on purpose, add --allow-failed-requests."
+	" If the command tests a service that reports a failed request to its caller, or "         \
+	"if it skips the operation on purpose, add --allow-failed-requests."
 #define STOP_AFTER_QUERY "A failed query doesn't show whether a resource exists. "
 #define EARLIER_ATTEMPT "An earlier attempt might have taken effect, even if it reported an error. "
 #define CHECK_BEFORE_CREATING                                                                      \
 	EARLIER_ATTEMPT                                                                            \
-	"Before each attempt to create or rename a resource, check whether a resource with the "   \
-	"new name already exists."
+	"Before each attempt to create, copy, or rename a resource, check whether the "            \
+	"result already exists."
 #define RESUME                                                                                     \
-	"Find the step at which the rerun fails. Skip that step if an earlier run has completed "  \
-	"it, and don't let that run's leftovers, such as a lock file, stop the rerun."
+	"Find the step at which the rerun fails. Skip that step if an earlier run has "            \
+	"completed it, and don't let that run's leftovers, such as a lock file, stop the "         \
+	"rerun."
 
 #define IGNORED_ERROR "ignored-error", "The command reports success after it skips an operation"
 #define IGNORED_FAILURE "ignored-failure", "The command ignores a failed request"
@@ -162,14 +156,17 @@ static bool locks_user(const struct drill_trial *trial)
 #define SINGLE_COPY "single-copy", "A key is left behind on one HSM"
 
 #define DELETE_IN_CLI                                                                              \
-	"After you delete a key, list it, and delete it again if it still exists. Do that in a "   \
-	"rerun too. By default, cloudhsm-cli can't delete a key that exists on only one HSM, so "  \
-	"disable the key availability check until the key is gone.",                               \
+	"After you delete a key, list it, and delete it again if it still exists. Do that "        \
+	"in a rerun too. By default, cloudhsm-cli can't delete a key that exists on only "         \
+	"one HSM, so disable the key availability check until the key is gone. With "              \
+	"several clusters configured, you can do that only by editing the configuration "          \
+	"file.",                                                                                   \
 	    sample_delete_key
 #define DELETE_IN_CLIENT                                                                           \
-	"After you delete a key, search for it, and delete it again if it still exists. Do that "  \
-	"in a rerun too. By default, a Client SDK 5 library can't delete a key that exists on "    \
-	"only one HSM, so first run its configure tool with --disable-key-availability-check."
+	"After you delete a key, search for it, and delete it again if it still exists. "          \
+	"Do that in a rerun too. By default, a Client SDK 5 library can't delete a key "           \
+	"that exists on only one HSM, so set the option 'disable_key_availability_check' "         \
+	"in its configuration file."
 
 /* The first row that has the trial's cause, and whose condition is NULL or true, is used. */
 static const struct row {
@@ -179,7 +176,8 @@ static const struct row {
 } rows[] = {
     {PROBLEM_EXIT_STATUS, NULL,
 	{"exit-status", "The command relies on the exit status of cloudhsm-cli",
-	    "Check the 'error_code' field in every response, not only the exit status.",
+	    "Don't trust the exit status alone. Stop as soon as a response is empty or its "
+	    "'error_code' field isn't 0.",
 	    sample_check_response}},
     {PROBLEM_WORDING, NULL,
 	{"wording", "The command relies on the wording of an error message",
@@ -194,29 +192,30 @@ static const struct row {
 	    "test it on AWS."}},
     {PROBLEM_NOT_INJECTED, NULL,
 	{"shared-state", "The command behaves differently from one run to the next",
-	    "If the script keeps state between runs, keep it in the working directory, because the "
-	    "drill makes a fresh copy of that directory for each trial."}},
+	    "If the script keeps state between runs, keep it in the working directory, "
+	    "because the drill makes a fresh copy of that directory for each trial."}},
     {PROBLEM_TOKEN_LABEL, NULL,
 	{"guess", "The application relies on the label of the PKCS #11 token",
-	    "Select the token by its position in the slot list, or omit 'token=' from the PKCS #11 "
-	    "URI. If the application needs a label, use the one that C_GetTokenInfo returns on "
-	    "your real cluster."}},
+	    "Select the token by its position in the slot list, or omit 'token=' from the "
+	    "PKCS #11 URI. If the application needs a label, use the one that C_GetTokenInfo "
+	    "returns on your real cluster."}},
     {PROBLEM_KMS_CONSISTENCY, NULL,
 	{"guess", "The command expects a new KMS key to be usable at once",
-	    "If a request for a new key fails with NotFoundException, retry it once a second for "
-	    "ten seconds. To turn off this check, add '--lag none'."}},
+	    "If a request for a new key fails with NotFoundException, retry it once a second "
+	    "for ten seconds. To turn off this check, add '--lag none'."}},
     {PROBLEM_MISSING_WAIT, NULL,
 	{"missing-wait", "The command doesn't wait for an asynchronous operation",
-	    "After each asynchronous call, describe the resource in a loop until it has its final "
-	    "state, such as ACTIVE for an HSM or READY for a backup, or until a deleted resource "
-	    "is gone. A fixed sleep isn't enough, because AWS's times vary. To turn off this "
-	    "check, add '--lag none'."}},
+	    "After each asynchronous call, describe the resource in a loop until it has its "
+	    "final state, such as ACTIVE for an HSM or READY for a backup, or until a deleted "
+	    "resource is gone. A fixed sleep isn't enough, because AWS's times vary. To turn "
+	    "off this check, add '--lag none'."}},
     {PROBLEM_NO_LOGIN, NULL,
 	{"no-login", "The application stays down if an outage ends its login",
 	    "Reconnect after an error.", .has_library_advice = true}},
     {PROBLEM_LOGIN_SURVIVES, NULL,
 	{"guess", "The application stays down if its login survives an outage",
-	    "Treat CKR_USER_ALREADY_LOGGED_IN as a successful login, and reconnect after an error.",
+	    "Treat CKR_USER_ALREADY_LOGGED_IN as a successful login, and reconnect after an "
+	    "error.",
 	    .has_library_advice = true}},
     {PROBLEM_NO_RECOVERY, NULL,
 	{"no-recovery", "The application doesn't recover from a temporary failure",
@@ -225,9 +224,9 @@ static const struct row {
 	    .has_library_advice = true}},
     {PROBLEM_LOAD, NULL,
 	{"load", "Requests fail without any fault",
-	    "Look for the cause in the errors and the service's log. If requests begin to fail "
-	    "only after a while, check that the service closes its sessions and destroys its "
-	    "session keys."}},
+	    "Look for the cause in the errors and the service's log. If requests begin to "
+	    "fail only after a while, check that the service closes its sessions and destroys "
+	    "its session keys."}},
     {PROBLEM_INTERRUPTED, NULL,
 	{"no-retry", "Requests fail or the service exits before it works again",
 	    "Reconnect after an error, and retry the failed operation within the same request.",
@@ -237,12 +236,13 @@ static const struct row {
 	    "Set SO_REUSEADDR on the listening socket."}},
     {PROBLEM_START_IN_OUTAGE, NULL,
 	{"start-in-outage", "The service doesn't recover if it starts during an outage",
-	    "Exit if the HSM is unavailable at startup, so that a supervisor restarts the service. "
-	    "If you can't change the code, check that a key works before you start the service."}},
+	    "Exit if the HSM is unavailable at startup, so that a supervisor restarts the "
+	    "service. If you can't change the code, check that a key works before you start "
+	    "the service."}},
     {PROBLEM_REPLACE, NULL,
 	{"replace", "The service doesn't recover after its HSMs are replaced",
-	    "After an error, create your session keys again, because a new HSM doesn't receive "
-	    "them.",
+	    "After an error, create your session keys again, because a new HSM doesn't "
+	    "receive them.",
 	    .has_library_advice = true}},
     {PROBLEM_IGNORED_ERROR, is_from_cli,
 	{IGNORED_ERROR, CHECK_ERROR_CODE ALLOW_FAILED_REQUESTS, sample_check_response}},
@@ -253,52 +253,52 @@ static const struct row {
     {PROBLEM_READ, NULL, {FAILED_READ, STOP_AFTER_QUERY CHECK_RESULT}},
     {PROBLEM_TIMEOUT, NULL,
 	{"endless", "The command doesn't finish",
-	    "Limit the number of attempts in every retry loop, and the duration of every wait. If "
-	    "the command just needs more time to finish, increase --timeout."}},
-    {PROBLEM_PASSWORD, locks_user,
+	    "Limit the number of attempts in every retry loop, and the duration of every "
+	    "wait. If the command just needs more time to finish, increase --timeout."}},
+    {PROBLEM_PASSWORD, drill_locks_user,
 	{"password", "The command locks a user out",
-	    "Don't retry a login whose password was rejected, because each attempt counts toward "
-	    "the lockout. If an earlier run might have changed the password, try the old password "
-	    "once, and then the new one."}},
+	    "Don't retry a login whose password was rejected, because each attempt counts "
+	    "toward the lockout. If an earlier run might have changed the password, try the "
+	    "old password once, and then the new one."}},
     {PROBLEM_PASSWORD, NULL,
 	{"password", "A password is lost",
-	    "Store a new password in a safe place before you set it on the cluster, and use the "
-	    "stored password in a rerun instead of generating another. Keep the old password until "
-	    "every HSM has the new one."}},
+	    "Store a new password in a safe place before you set it on the cluster, and use "
+	    "the stored password in a rerun instead of generating another. Keep the old "
+	    "password until every HSM has the new one."}},
     {PROBLEM_OUTPUT, NULL,
 	{"missing-output", "The command reports success without writing its output file",
-	    "Check that each step succeeded before you save its output, because a shell pipeline "
-	    "can hide a failure. If a rerun skips a completed step, make sure that the script "
-	    "still writes that step's output file."}},
+	    "Check that each step succeeded before you save its output, because a shell "
+	    "pipeline can hide a failure. If a rerun skips a completed step, make sure that "
+	    "the script still writes that step's output file."}},
     {PROBLEM_LAG, NULL,
 	{"lag", "The command doesn't wait for operations that an earlier run started",
-	    "An earlier run's change might still be in progress, as when an HSM is being created "
-	    "or deleted, or when a new key hasn't reached every HSM yet. Wait for such a change "
-	    "to finish instead of repeating it."}},
+	    "An earlier run's change might still be in progress, as when an HSM is being "
+	    "created or deleted, or when a new key hasn't reached every HSM yet. Wait for "
+	    "such a change to finish instead of repeating it."}},
     {PROBLEM_DELETED, NULL,
 	{"deleted-early", "The command destroys the only copy of a key",
-	    "After a failure, a label can name a different key, and a file can hold the only "
-	    "export of one. Choose the key to delete only once, save its key reference or ID, and "
-	    "use the saved value in a rerun. Before each step that deletes or overwrites "
-	    "something, check that the earlier steps took effect, and that an earlier run hasn't "
-	    "already done this step."}},
+	    "In a rerun, a label or an alias might name a different key. Save the reference "
+	    "or ID of the key to delete before the first change, and use the saved value in "
+	    "every run. Before you delete a key or overwrite an exported key, check that the "
+	    "earlier steps took effect, and that an earlier run hasn't already done this "
+	    "step."}},
     {PROBLEM_NOT_COPIED, NULL,
 	{"deleted-early", "The command deletes a key without checking that it was copied",
-	    "Delete the original key only after you have confirmed that its copy exists. Check the "
-	    "copy itself, whether it is a key on every HSM, a KMS key, or a file."}},
+	    "Delete the original key only after you have confirmed that its copy exists. "
+	    "Check the copy itself, whether it is a key on every HSM, a KMS key, or a file."}},
     {PROBLEM_DUPLICATE, duplicates_varying_name,
-	{DUPLICATE,
-	    EARLIER_ATTEMPT "The resource's name differs in each run, so before each attempt to "
-			    "create the resource, search for the fixed part of its name."}},
+	{DUPLICATE, EARLIER_ATTEMPT
+	    "The resource's name differs in each run, so before each attempt to create the "
+	    "resource, search for the fixed part of its name."}},
     {PROBLEM_DUPLICATE, duplicates_hsm_or_cluster,
-	{DUPLICATE,
-	    EARLIER_ATTEMPT "Before each attempt to create a cluster or an HSM, count the "
-			    "existing ones, including those that are still being created."}},
+	{DUPLICATE, EARLIER_ATTEMPT
+	    "Before each attempt to create a cluster or an HSM, count the existing ones, "
+	    "including those that are still being created."}},
     {PROBLEM_DUPLICATE, duplicates_kms_key,
-	{DUPLICATE,
-	    EARLIER_ATTEMPT "Give the KMS key a unique description, and search for that "
-			    "description before each attempt to create the key. Checking an alias "
-			    "isn't enough, because the key exists before its alias does."}},
+	{DUPLICATE, EARLIER_ATTEMPT
+	    "Give the KMS key a unique description, and search for that description before "
+	    "each attempt to create the key. Checking an alias isn't enough, because the key "
+	    "exists before its alias does."}},
     {PROBLEM_DUPLICATE, creates_key_again_in_cli,
 	{DUPLICATE, CHECK_BEFORE_CREATING, sample_create_key}},
     {PROBLEM_DUPLICATE, NULL, {DUPLICATE, CHECK_BEFORE_CREATING}},
@@ -308,32 +308,35 @@ static const struct row {
     {PROBLEM_COVERAGE, deletes_key, {COVERAGE, DELETE_IN_CLIENT}},
     {PROBLEM_COVERAGE, changes_password,
 	{COVERAGE,
-	    "Run each password change twice, and repeat it in a rerun, because the list of users "
-	    "doesn't show whether the change reached every HSM. To change an admin's password, log "
-	    "in as a different admin, who can still log in to every HSM after a partial change."}},
+	    "Log in as an admin other than the user whose password you are changing, because "
+	    "that user might be unable to log in after a partial change. Then run the change "
+	    "twice, and repeat it in a rerun, because the list of users doesn't show whether "
+	    "the change reached every HSM."}},
     {PROBLEM_COVERAGE, sets_quorum_value,
-	{COVERAGE,
-	    "Set each quorum value twice, and set it again in a rerun, because the list of quorum "
-	    "values doesn't show whether the change reached every HSM. Set the value for the "
-	    "'quorum' service last. Once that value is 2 or more, a request to set any value needs "
-	    "approval, so pass an approved token to the second request."}},
+	{COVERAGE, "Set each quorum value twice, and set it again in a rerun, because the list of "
+		   "quorum values doesn't show whether the change reached every HSM. Set the value "
+		   "for the 'quorum' service last. Once that value is 2 or more, a request to set "
+		   "any value needs approval, so pass an approved token to the second request."}},
     {PROBLEM_COVERAGE, left_key_inconsistent,
 	{COVERAGE,
-	    "After you change a key, list it with --verbose, and repeat the change if any field is "
-	    "'inconsistent'. Do that in a rerun too. A partial share shows in the user's "
-	    "'key-coverage' field, and a partial attribute change shows in the attribute itself.",
+	    "After you change a key, list it with --verbose, and repeat the change if any "
+	    "field is 'inconsistent'. Do that in a rerun too. A partial share shows in the "
+	    "user's 'key-coverage' field, and a partial attribute change shows in the "
+	    "attribute itself.",
 	    sample_key_coverage}},
     {PROBLEM_COVERAGE, left_user_inconsistent,
 	{COVERAGE,
-	    "After you create, change, or delete a user, run 'user list', and repeat the change if "
-	    "any of that user's fields is 'inconsistent'. Do that in a rerun too, because a listed "
-	    "user might exist on only some HSMs.",
+	    "After you create, change, or delete a user, run 'user list', and repeat the "
+	    "change if any of that user's fields is 'inconsistent'. Do that in a rerun too, "
+	    "because a listed user might exist on only some HSMs.",
 	    sample_user_coverage}},
     {PROBLEM_COVERAGE, NULL,
 	{COVERAGE,
-	    "Before you continue, read back the result of each change. Repeat the change if its "
-	    "result is missing or 'inconsistent'. The exception is a new key that only some HSMs "
-	    "have. Don't create it again, but wait until the cluster has copied it to every HSM."}},
+	    "Before you continue, read back the result of each change. Repeat the change if "
+	    "its result is missing or 'inconsistent'. The repetition can repair the cluster "
+	    "and still report an error, so ignore its response, and read the result again. "
+	    "Don't create a new key again if only some HSMs have it. Instead, wait until the "
+	    "cluster has copied it to every HSM."}},
     {PROBLEM_LEFT_OVER, NULL,
 	{"left-over", "The command leaves an extra resource behind",
 	    "Give each temporary resource a name that a rerun can find. At the start of the "
@@ -341,34 +344,36 @@ static const struct row {
 	    "them."}},
     {PROBLEM_SKIPPED, NULL,
 	{"skipped-step", "A rerun skips work that the first run didn't finish",
-	    "Decide for each step separately whether it is complete, by querying its result. An "
-	    "earlier run might have stopped between any two steps."}},
+	    "Decide for each step separately whether it is complete, by querying its result. "
+	    "An earlier run might have stopped between any two steps. If a step removes the "
+	    "only way to find a resource, such as its alias, save the resource's ID first."}},
     {PROBLEM_GAP, NULL,
 	{"gap", "The command deletes a resource before creating its replacement",
-	    "Skip the deletion if the resource is already gone, so that a rerun can still create "
-	    "the replacement. If the two resources can coexist, create the new one first."}},
+	    "Skip the deletion if the resource is already gone, so that a rerun can still "
+	    "create the replacement. If the two resources can coexist, create the new one "
+	    "first."}},
     {PROBLEM_SECOND_RUN, creates_user_in_cli,
 	{SECOND_RUN, RESUME " A new user is complete only if its 'cluster-coverage' is 'full'."}},
     {PROBLEM_SECOND_RUN, NULL, {SECOND_RUN, RESUME}},
     {PROBLEM_NO_RETRY, was_killed,
 	{"no-retry", "The command has to be rerun after it is killed",
-	    "A command that is killed can't retry by itself. To accept a successful rerun, use "
-	    "'--fail-on stuck'."}},
+	    "A command that is killed can't retry by itself. To accept a successful rerun, "
+	    "use '--fail-on stuck'."}},
     {PROBLEM_NO_RETRY, is_from_library,
 	{"no-retry", "The application has to be restarted after a temporary failure",
-	    "Retry the failed call in the application. Before you create a token key again, check "
-	    "whether it already exists.",
+	    "Retry the failed call in the application. Before you create a token key again, "
+	    "check whether it already exists.",
 	    .has_library_advice = true}},
     {PROBLEM_NO_RETRY, NULL,
 	{"no-retry", "The command has to be rerun after a temporary failure",
-	    "Retry the failed step in the script. Before each attempt, check whether the step has "
-	    "already taken effect."}},
+	    "Retry the failed step in the script. Before each attempt, check whether the step "
+	    "has already taken effect."}},
     {PROBLEM_UNKNOWN, NULL,
 	{"unknown", NULL,
-	    "Compare the requests of this trial with those that the command should have sent. A "
-	    "request can take effect even if it reports an error. Choose the resources to change "
-	    "only once, or by a rule that a rerun can't apply twice, and check their state before "
-	    "each change."}},
+	    "The drill found no evidence of a specific cause. Look for a request in this "
+	    "trial that the command shouldn't have sent. A request can take effect even if it "
+	    "reports an error, so before each change, check whether the intended state has "
+	    "already been reached."}},
 };
 
 const struct drill_advice *drill_advice(const struct drill_trial *trial)

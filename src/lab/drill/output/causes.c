@@ -151,7 +151,10 @@ enum problem_kind drill_cause(const struct drill_trial *trial)
 		return cause_in_scenario(trial, is_worse);
 	if (trial->variant == VARIANT_LAG)
 		return PROBLEM_MISSING_WAIT;
-	if (trial->guess >= 0 && (is_worse || !trial->change))
+	if (trial->guess >= 0 && !trial->change)
+		return cause_of_guess(trial);
+	/* Any other guess only changes the fault's effect, so the usual evidence applies. */
+	if (trial->guess >= 0 && is_worse && cause_of_guess(trial) != PROBLEM_GUESS)
 		return cause_of_guess(trial);
 	if (!trial->was_injected)
 		return PROBLEM_NOT_INJECTED;
@@ -215,6 +218,11 @@ bool drill_depends_on_guess(const struct drill_trial *trial)
 	return trial->guess >= 0 && drill_severity(trial) > trial->original_severity;
 }
 
+static int blamed_guess(const struct drill_trial *trial)
+{
+	return drill_depends_on_guess(trial) ? trial->guess : -1;
+}
+
 static bool is_finding(const struct drill_view *view, const struct drill_trial *trial)
 {
 	return drill_severity(trial) >=
@@ -224,11 +232,8 @@ static bool is_finding(const struct drill_view *view, const struct drill_trial *
 bool drill_is_in_finding(
     const struct drill_view *view, const struct drill_trial *lead, const struct drill_trial *trial)
 {
-	const enum problem_kind cause = drill_cause(lead);
-
-	if (!is_finding(view, trial) || drill_cause(trial) != cause)
-		return false;
-	if ((cause == PROBLEM_GUESS || cause == PROBLEM_WORDING) && lead->guess != trial->guess)
+	if (!is_finding(view, trial) || drill_cause(trial) != drill_cause(lead) ||
+	    blamed_guess(trial) != blamed_guess(lead))
 		return false;
 	return strcmp(drill_headline(lead), drill_headline(trial)) == 0 &&
 	       strcmp(drill_advice(lead)->sentence, drill_advice(trial)->sentence) == 0;

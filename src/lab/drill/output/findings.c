@@ -250,7 +250,7 @@ static void put_impact(struct page *page, const struct drill_trial *trial)
 			       "inaccessible. Rerunning the command didn't undo the damage.");
 	else if (trial->differences.count > 0)
 		page_say(page, "The command didn't reach the baseline's final state, but the drill "
-			       "found no damage, such as a duplicate or a lost key.");
+			       "found no duplicate or lost resource.");
 	else if (trial->runs[trial->n_runs - 1].status == 0)
 		page_say(page,
 		    "The command had to be stopped, but a rerun produced the correct result.");

@@ -98,7 +98,7 @@ enum problem_kind {
 	PROBLEM_KMS_CONSISTENCY,
 	PROBLEM_NOT_INJECTED,
 	PROBLEM_UNKNOWN, /* The trial's requests and final state show no cause. */
-	/* The tested command relies on a guess that has no more specific problem type. */
+	/* Without any fault, the command fails under a guess that has no specific problem type. */
 	PROBLEM_GUESS,
 	PROBLEM_NO_LOGIN, /* A process never recovered, because it didn't log in again. */
 	/* A process never recovered, but only when the library logged in again by itself. */
@@ -139,7 +139,7 @@ bool drill_has_inconsistency(const struct drill_trial *trial, enum drill_resourc
 bool drill_depends_on_guess(const struct drill_trial *trial);
 /* Returns the guess that a problem's report names, or -1 if there is none. */
 int drill_named_guess(const struct drill_trial *lead);
-/* Returns true if the two trials are one problem, with the same cause, headline, and fix. */
+/* Returns true if the two trials are one problem, with the same cause, guess, and fix. */
 bool drill_is_in_finding(
     const struct drill_view *view, const struct drill_trial *lead, const struct drill_trial *trial);
 
