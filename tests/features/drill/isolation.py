@@ -1047,7 +1047,7 @@ class ChangedOriginalTest(OutsideCase):
         self.options = *ONE_TRIAL, "--use-original", "secrets"
 
     def test_every_report_names_a_changed_original(self):
-        pages = [self.outside / name for name in ("report.md", "report.html")]
+        pages = [self.outside / name for name in ("report.md", "report.html", "report.xml")]
         saving = [word for page in pages for word in ("--save", str(page))]
         result = self.start(["env"], "echo new >secrets/admin; carol", "drill", *self.options, *saving, check=True)
         self.assertEqual((result.data["passed"], result.data["summary"]), (True, self.SUMMARY))

@@ -50,6 +50,12 @@ void drill_write_junit(const struct drill_view *view, struct bytes *out)
 	}
 	if (drill->has_untested_waits)
 		junit_add_alone(&junit, DRILL_WAITS, DRILL_WAITS_UNTESTED, JUNIT_SKIPPED);
+	junit_suite(&junit, "originals");
+	for (size_t i = 0; i < drill->change_warnings.count; i++) {
+		bytes_append_text(&junit.name, "changed originals");
+		bytes_append_text(&junit.message, drill->change_warnings.items[i]);
+		junit_add(&junit, JUNIT_SKIPPED);
+	}
 	drill_append_summary(view, &summary);
 	if (drill->is_interrupted) {
 		junit_add_alone(&junit, "verdict", bytes_text(&summary), JUNIT_FAILED);
