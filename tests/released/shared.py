@@ -135,6 +135,11 @@ class Version0100Test(Version060Test):
     SLOW = released.Version0100Test.SLOW
 
 
+class Version0110Test(Version060Test):
+    ARCHIVE, ANSWERS = released.Version0110Test.ARCHIVE, released.Version0110Test.ANSWERS
+    SLOW = released.Version0110Test.SLOW
+
+
 class Version050Test(Dumped, lab.LabTest):
     ARCHIVE, ANSWERS = released.Version050Test.ARCHIVE, released.Version050Test.ANSWERS
     SLOW = released.Version050Test.SLOW
