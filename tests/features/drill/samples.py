@@ -65,12 +65,17 @@ def change(sample, trial, command, variables, **more):
 
 
 GENERATE = "key generate-symmetric aes --key-length-bytes 32 --label new"
+LOGIN = f"login --username alice --role crypto-user --password {PASSWORD}"
 CREATE_KEY = shell("create_key", GENERATE, "label=new")
 DELETE_KEY = shell("delete_key", "key delete --filter attr.label=data", "label=data")
 SET = "key set-attribute --filter attr.label=data --name"
 BOB, CAROL = "--username bob --role crypto-user", f"--username carol --role crypto-user --password {PASSWORD}"
 CHECKED = "hsm() {\nSAMPLE}\n"
 WRAP = "key wrap aes-no-pad --payload-filter attr.label=data --wrapping-filter attr.label=kek"
+EXPORT_KEY = f"""label=data
+delete_key() {{ cloudhsm-cli key delete --filter attr.label=data || exit 1; }}
+cloudhsm-cli {WRAP} || exit 1
+BODY"""
 SET_VALUE = "quorum token-sign set-quorum-value --value 2 --service"
 SET_WITH_APPROVAL = f"""cloudhsm-cli {SET_VALUE} quorum
 mkfifo lines answers
@@ -165,12 +170,14 @@ ROWS = {
                        f"cloudhsm-cli {GENERATE}", f"{CHECKED}hsm {GENERATE}"),
     "ignored change": Row("check-response", "ignored-failure", "key-generate:1:throttled", "BODY; echo done",
                           f"cloudhsm-cli {GENERATE}", f"{CHECKED}hsm {GENERATE}"),
+    "piped session": Row("check-response", "ignored-failure", "key-generate:1:throttled", "BODY",
+                         f"cloudhsm-cli interactive <<END\n{LOGIN}\n{GENERATE}\nEND", f"{CHECKED}hsm {GENERATE}"),
     "ignored operation": Row("check-response", "ignored-error", "key-wrap:1:throttled", "BODY; echo done",
                              f"cloudhsm-cli {WRAP}", f"{CHECKED}hsm {WRAP}"),
     "duplicate key": Row("create-key", "doubled", "key-generate:1:killed", CREATE_KEY, "create_key", "SAMPLE"),
     "duplicate key in one of two clusters": Row("create-key", "doubled", "key-generate:1:refuses", CREATE_KEY,
                                                 "create_key", "SAMPLE", estate=TWO_CLUSTERS),
-    "key on one HSM": Row("delete-key", "single-copy", "key-delete:1:refuses", DELETE_KEY, "delete_key", "SAMPLE"),
+    "key on one HSM": Row("delete-key", "single-copy", "key-delete:1:refuses", EXPORT_KEY, "delete_key", "SAMPLE"),
     "key on one HSM of two clusters": Row("delete-key", "single-copy", "key-delete:1:lost-write", DELETE_KEY,
                                           "delete_key", "SAMPLE", estate=TWO_CLUSTERS),
     "partial share": change("key-coverage", "key-share:1:lost-write", f"key share --filter attr.label=data {BOB}",

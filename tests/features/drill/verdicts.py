@@ -214,7 +214,7 @@ class KnownFaultsTest(DrillCase):
                 (retire.format("saved"), "key-delete:1:killed", "lost", "found only 0 exported keys in those files"),
                 (retire.format("new && mv new saved"), "key-delete:1:killed", "stuck", ""),
                 (f"aes root; {wrap.format('root')} --path saved; {delete.format('root')}", "key-wrap:1:throttled",
-                 "lost", "exported only 0 in this trial, compared with 1")):
+                 "lost", "exported 0 of the deleted keys in this trial, compared with 1")):
             trial = self.trial(script, name, status=int(verdict == "lost"))
             self.assertEqual(trial["verdict"], verdict, script)
             self.assertIn(cause, " ".join(found["detail"] for found in trial["differences"]))

@@ -140,10 +140,8 @@ int exports_check(const struct setup *setup, size_t number, const struct drill_s
 	actual = count_exports(setup, number, state, trial, &notes);
 	if (actual.n_wrapped < expected->n_wrapped)
 		detail = pool_format(setup->pool,
-		    "is lost. The command deleted a key that it hadn't exported. Of the keys that "
-		    "it "
-		    "deleted, it exported only %zu in this trial, compared with %zu in the "
-		    "baseline run",
+		    "is lost. The command deleted a key that it hadn't exported. It exported "
+		    "%zu of the deleted keys in this trial, compared with %zu in the baseline run",
 		    actual.n_wrapped, expected->n_wrapped);
 	else if (actual.n_saved < expected->n_saved)
 		detail = pool_format(setup->pool,

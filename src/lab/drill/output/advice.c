@@ -57,11 +57,6 @@ static bool is_from_library(const struct drill_trial *trial)
 	return trial->change && !trial->change->is_call && trial->change->is_from_library;
 }
 
-static bool was_killed(const struct drill_trial *trial)
-{
-	return trial->fault == TRIAL_KILLED;
-}
-
 static bool changes_password(const struct drill_trial *trial)
 {
 	return targets(trial, "user-change-password");
@@ -95,11 +90,6 @@ static bool left_user_inconsistent(const struct drill_trial *trial)
 	       starts_with(trial->change->kind, "user-");
 }
 
-static bool creates_user_in_cli(const struct drill_trial *trial)
-{
-	return is_from_cli(trial) && targets(trial, "user-create");
-}
-
 static bool duplicates_hsm_or_cluster(const struct drill_trial *trial)
 {
 	return drill_find_duplicate(trial)->resource == RESOURCE_CLUSTER;
@@ -126,9 +116,9 @@ static bool creates_key_again_in_cli(const struct drill_trial *trial)
 }
 
 #define CHECK_ERROR_CODE                                                                           \
-	"Stop as soon as a response is empty or its 'error_code' field isn't 0. A "                \
-	"pipeline can hide the exit status, and a piped interactive session continues "            \
-	"after an error."
+	"Stop as soon as a response is empty or its 'error_code' field isn't 0, because a "        \
+	"pipeline can hide the exit status. If you pipe commands to an interactive session, run "  \
+	"them as single commands instead, because the session continues after an error."
 #define CHECK_RESULT                                                                               \
 	"Check the result of every request. If a request fails, retry it or exit with a "          \
 	"nonzero status. In a shell script, a pipeline or a command substitution can hide "        \
@@ -136,37 +126,31 @@ static bool creates_key_again_in_cli(const struct drill_trial *trial)
 #define ALLOW_FAILED_REQUESTS                                                                      \
 	" If the command tests a service that reports a failed request to its caller, or "         \
 	"if it skips the operation on purpose, add --allow-failed-requests."
+#define AFTER_KILL " A killed command always needs a rerun, which '--fail-on stuck' accepts."
 #define STOP_AFTER_QUERY "A failed query doesn't show whether a resource exists. "
 #define EARLIER_ATTEMPT "An earlier attempt might have taken effect, even if it reported an error. "
 #define CHECK_BEFORE_CREATING                                                                      \
 	EARLIER_ATTEMPT                                                                            \
 	"Before each attempt to create, copy, or rename a resource, check whether the "            \
 	"result already exists."
-#define RESUME                                                                                     \
-	"Find the step at which the rerun fails. Skip that step if an earlier run has "            \
-	"completed it, and don't let that run's leftovers, such as a lock file, stop the "         \
-	"rerun."
 
 #define IGNORED_ERROR "ignored-error", "The command reports success after it skips an operation"
 #define IGNORED_FAILURE "ignored-failure", "The command ignores a failed request"
 #define FAILED_READ "failed-read", "The command continues after a query fails"
-#define SECOND_RUN "second-run", "The command can't resume after a failure"
 #define DUPLICATE "doubled", "Retrying the command creates a duplicate resource"
 #define COVERAGE "coverage", "The command's change isn't applied to every HSM"
 #define SINGLE_COPY "single-copy", "A key is left behind on one HSM"
 
 #define DELETE_IN_CLI                                                                              \
-	"After you delete a key, list it, and delete it again if it still exists. Do that "        \
-	"in a rerun too. By default, cloudhsm-cli can't delete a key that exists on only "         \
-	"one HSM, so disable the key availability check until the key is gone. With "              \
-	"several clusters configured, you can do that only by editing the configuration "          \
-	"file.",                                                                                   \
+	"Repeat the deletion until the key is no longer listed, even if a deletion reports an "    \
+	"error. By default, cloudhsm-cli can't delete a key that exists on only one HSM, so "      \
+	"disable the key availability check until the key is gone. With several clusters "         \
+	"configured, you can do that only by editing the configuration file.",                     \
 	    sample_delete_key
 #define DELETE_IN_CLIENT                                                                           \
-	"After you delete a key, search for it, and delete it again if it still exists. "          \
-	"Do that in a rerun too. By default, a Client SDK 5 library can't delete a key "           \
-	"that exists on only one HSM, so set the option 'disable_key_availability_check' "         \
-	"in its configuration file."
+	"Repeat the deletion until a search no longer finds the key, even if a deletion reports "  \
+	"an error. By default, a Client SDK 5 library can't delete a key that exists on only one " \
+	"HSM, so set the option 'disable_key_availability_check' in its configuration file."
 
 /* The first row that has the trial's cause, and whose condition is NULL or true, is used. */
 static const struct row {
@@ -319,16 +303,15 @@ static const struct row {
 		   "any value needs approval, so pass an approved token to the second request."}},
     {PROBLEM_COVERAGE, left_key_inconsistent,
 	{COVERAGE,
-	    "After you change a key, list it with --verbose, and repeat the change if any "
-	    "field is 'inconsistent'. Do that in a rerun too. A partial share shows in the "
-	    "user's 'key-coverage' field, and a partial attribute change shows in the "
-	    "attribute itself.",
+	    "After you change a key, list it with --verbose, and repeat the change if any field is "
+	    "'inconsistent', such as an attribute or a user's 'key-coverage'. Check the key even "
+	    "if a rerun skips the change.",
 	    sample_key_coverage}},
     {PROBLEM_COVERAGE, left_user_inconsistent,
 	{COVERAGE,
-	    "After you create, change, or delete a user, run 'user list', and repeat the "
-	    "change if any of that user's fields is 'inconsistent'. Do that in a rerun too, "
-	    "because a listed user might exist on only some HSMs.",
+	    "After you create, change, or delete a user, run 'user list', and repeat the change if "
+	    "any of that user's fields is 'inconsistent'. Check the user even if a rerun skips the "
+	    "change, because a listed user might exist on only some HSMs.",
 	    sample_user_coverage}},
     {PROBLEM_COVERAGE, NULL,
 	{COVERAGE,
@@ -352,22 +335,20 @@ static const struct row {
 	    "Skip the deletion if the resource is already gone, so that a rerun can still "
 	    "create the replacement. If the two resources can coexist, create the new one "
 	    "first."}},
-    {PROBLEM_SECOND_RUN, creates_user_in_cli,
-	{SECOND_RUN, RESUME " A new user is complete only if its 'cluster-coverage' is 'full'."}},
-    {PROBLEM_SECOND_RUN, NULL, {SECOND_RUN, RESUME}},
-    {PROBLEM_NO_RETRY, was_killed,
-	{"no-retry", "The command has to be rerun after it is killed",
-	    "A command that is killed can't retry by itself. To accept a successful rerun, "
-	    "use '--fail-on stuck'."}},
+    {PROBLEM_SECOND_RUN, NULL,
+	{"second-run", "The command can't resume after a failure",
+	    "Find the step at which the rerun fails. Skip that step if an earlier run has "
+	    "completed it, and don't let that run's leftovers, such as a lock file, stop the "
+	    "rerun."}},
     {PROBLEM_NO_RETRY, is_from_library,
 	{"no-retry", "The application has to be restarted after a temporary failure",
-	    "Retry the failed call in the application. Before you create a token key again, "
-	    "check whether it already exists.",
+	    "Retry the failed call in the application. Before you create a token key again, check "
+	    "whether it already exists." AFTER_KILL,
 	    .has_library_advice = true}},
     {PROBLEM_NO_RETRY, NULL,
 	{"no-retry", "The command has to be rerun after a temporary failure",
-	    "Retry the failed step in the script. Before each attempt, check whether the step "
-	    "has already taken effect."}},
+	    "Retry the failed step in the script. Before each attempt, check whether the step has "
+	    "already taken effect." AFTER_KILL}},
     {PROBLEM_UNKNOWN, NULL,
 	{"unknown", NULL,
 	    "The drill found no evidence of a specific cause. Look for a request in this "
