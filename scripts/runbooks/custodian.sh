@@ -54,13 +54,13 @@ run openssl dgst -sha256 -verify signing.pem -signature signature invoice >&2
 
 step 'Confirm that the application cannot export, change, share, or delete a shared key'
 application key generate-symmetric aes --label mine --key-length-bytes 32 --attributes wrap=true >/dev/null
-expect_error 'owner' as crypto-user application cloudhsm-cli key wrap aes-gcm --payload-filter attr.label=master \
+expect_error 'permissions' as crypto-user application cloudhsm-cli key wrap aes-gcm --payload-filter attr.label=master \
 	--wrapping-filter attr.label=mine --tag-length-bits 128 --path master.wrapped
-expect_error 'owner' as crypto-user application cloudhsm-cli key set-attribute --filter attr.label=master \
+expect_error 'permissions' as crypto-user application cloudhsm-cli key set-attribute --filter attr.label=master \
 	--name encrypt --value false
-expect_error 'owner' as crypto-user application cloudhsm-cli key share --filter attr.label=master \
+expect_error 'permissions' as crypto-user application cloudhsm-cli key share --filter attr.label=master \
 	--username custodian --role crypto-user
-expect_error 'owner' as crypto-user application cloudhsm-cli key delete --filter attr.label=master
+expect_error 'permissions' as crypto-user application cloudhsm-cli key delete --filter attr.label=master
 
 step 'As the custodian, export the master key'
 custodian key wrap aes-gcm --payload-filter attr.label=master --wrapping-filter attr.label=escrow \
