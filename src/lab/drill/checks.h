@@ -39,7 +39,7 @@ bool trace_was_in_original_files(const struct setup *setup, const struct trial_p
 MUST_CHECK int exports_learn(struct setup *setup, struct error *err);
 /*
  * Checks whether the injected fault made the tested command delete a key without exporting it.
- * Reports a lost key if the command deleted the same keys as in the baseline, but exported fewer.
+ * Reports a lost key if the baseline exported that key.
  */
 MUST_CHECK int exports_check(const struct setup *setup, size_t number,
     const struct drill_state *state, struct drill_trial *trial, struct error *err);

@@ -48,6 +48,12 @@ struct exports {
 	size_t n_saved;   /* The deleted keys whose wrapped form is in the command's files. */
 };
 
+/* A key that exists before the command runs, and that the baseline wraps and deletes. */
+struct exported_key {
+	uint64_t reference;
+	bool is_saved; /* True if the key's wrapped form is in the baseline's files. */
+};
+
 /* Contains the settings that all trials share, and the results of the baseline runs. */
 struct setup {
 	const struct drill_request *request;
@@ -77,8 +83,12 @@ struct setup {
 	/* The output files that the tested command writes in every baseline run. */
 	struct drill_names outputs;
 	struct exports exports;
-	/* The labels of the keys that the baseline deletes but doesn't wrap, such as transport
-	 * keys. */
+	struct exported_key *exported_keys;
+	size_t n_exported_keys;
+	/*
+	 * The labels by which the baseline deletes only keys that it doesn't wrap, such as
+	 * transport keys. The empty label stands for every deletion that specifies no label.
+	 */
 	struct drill_names unexported_labels;
 	struct tallies changes; /* The number of changes of each type in the baseline. */
 	size_t n_copies;        /* The baseline's requests that wrap, unwrap, or replicate a key. */

@@ -212,6 +212,8 @@ class KnownFaultsTest(DrillCase):
         retire = wrap.format("data") + " >{} && " + delete.format("data")
         for script, name, verdict, cause in (
                 (retire.format("saved"), "key-delete:1:killed", "lost", "found only 0 exported keys in those files"),
+                (f"aes root; {wrap.format('root')} --path root; {retire.format('saved')} && {delete.format('root')}",
+                 "key-delete:1:killed", "lost", "found only 0 exported keys in those files"),
                 (retire.format("new && mv new saved"), "key-delete:1:killed", "stuck", ""),
                 (f"aes root; {wrap.format('root')} --path saved; {delete.format('root')}", "key-wrap:1:throttled",
                  "lost", "exported 0 of the deleted keys in this trial, compared with 1")):
@@ -355,6 +357,30 @@ class EvidenceTest(DrillCase):
                 ("new", "transport new", "key-generate:1:throttled", "lost"),
                 ("new", "transport new", "key-generate:2:throttled", "silent")):
             self.assertEqual(self.explain(export(label, delete), name)[0], verdict, (label, delete, name))
+
+    def test_key_is_lost_even_if_the_transport_key_is_not_deleted(self):
+        functions = """find_key() { alice key list --filter attr.label=$1 | grep -o '0x[0-9a-f]*'; }
+            by_label() { alice key delete --filter attr.label=$1; }
+            by_reference() { alice key delete --filter key-reference=$(find_key $1); }
+            wrap() { alice key wrap aes-no-pad --payload-filter attr.label=$1 --wrapping-filter attr.label=$2 >$1; }
+            alice key generate-symmetric aes --key-length-bytes 32 --label transport --attributes wrap=true
+            """
+        for script, name in (
+                ("wrap data transport; by_reference data; by_reference transport; true", "key-generate:1:throttled"),
+                ("wrap data transport && by_reference data && by_reference transport", "key-delete:1:killed"),
+                ("aes new; wrap new transport; by_label new; by_reference transport; true", "key-generate:1:throttled"),
+                ("wrap transport kek; wrap data transport; by_label data; by_label transport; true",
+                 "key-generate:1:throttled")):
+            self.assertEqual(self.explain(functions + script, name)[0], "lost", script)
+
+    def test_key_pair_with_one_label_is_lost_only_if_it_was_deleted(self):
+        script = """alice key generate-asymmetric-pair ec --curve secp256r1 --public-label pair --private-label pair ||
+                exit 0
+            alice key wrap aes-pkcs5-pad --payload-filter attr.label=pair attr.class=private-key \\
+                --wrapping-filter attr.label=kek --path saved
+            for half in private public; do alice key delete --filter attr.label=pair attr.class=$half-key; done"""
+        self.assertEqual(self.explain(script, "key-generate:1:throttled"), ("silent", "missing-output"))
+        self.assertEqual(self.explain(script, "key-wrap:1:throttled"), ("lost", "ignored-failure"))
 
     def test_rerun_skips_a_step_only_if_work_is_missing(self):
         self.assertEqual(self.explain("mkdir begun || exit 0; carol", "user-create:1:throttled"),

@@ -3,6 +3,9 @@
  * are stored in files, outside the estate, so this check counts the wrapped keys in the script's
  * files. A key counts only if the baseline deletes the same key that it wrapped, so deleting a
  * transport key loses nothing.
+ *
+ * A key that exists before the command runs has the same reference in every run, so it can also be
+ * checked by that reference. The keys that the command creates can only be counted.
  */
 #include "lab/drill/checks.h"
 
@@ -10,6 +13,13 @@
 #include "base/text.h"
 
 #include <string.h>
+
+/* Returns true if the key existed before the command ran, and no cluster has it now. */
+static bool is_gone(const struct setup *setup, const struct drill_state *state, uint64_t reference)
+{
+	return drill_state_has_key(setup->start, reference) &&
+	       !drill_state_has_key(state, reference);
+}
 
 /* Returns true if the key was deleted by itself, or together with its owner or its cluster. */
 static bool was_deleted(const struct setup *setup, const struct drill_state *state,
@@ -19,8 +29,7 @@ static bool was_deleted(const struct setup *setup, const struct drill_state *sta
 		if (trial->steps[i].deleted_key == reference)
 			return true;
 	}
-	return drill_state_has_key(setup->start, reference) &&
-	       !drill_state_has_key(state, reference);
+	return is_gone(setup, state, reference);
 }
 
 /* Returns the index of the first note about the key, or 'notes->count' if it wasn't wrapped. */
@@ -31,6 +40,11 @@ static size_t find_wrap(const struct password_notes *notes, uint64_t reference)
 	while (i < notes->count && notes->items[i].verifier != reference)
 		i++;
 	return i;
+}
+
+static bool was_wrapped(const struct password_notes *notes, uint64_t reference)
+{
+	return find_wrap(notes, reference) < notes->count;
 }
 
 /* Returns true if any wrapped form of the key is in the command's files. */
@@ -82,6 +96,38 @@ static struct exports count_exports(const struct setup *setup, size_t number,
 	return exports;
 }
 
+/* A label that an exported key also has, as the halves of a key pair often do, isn't listed. */
+static void list_unexported_labels(
+    struct setup *setup, const struct drill_trial *baseline, const struct password_notes *notes)
+{
+	struct drill_names exported = {.count = 0};
+
+	for (size_t i = 0; i < baseline->n_steps; i++) {
+		const struct drill_step *step = &baseline->steps[i];
+
+		if (is_deletion(step) && was_wrapped(notes, step->deleted_key))
+			drill_names_add(setup->pool, &exported, step->subject);
+	}
+	for (size_t i = 0; i < baseline->n_steps; i++) {
+		const struct drill_step *step = &baseline->steps[i];
+
+		if (is_deletion(step) &&
+		    !text_is_among(step->subject, exported.items, exported.count))
+			drill_names_add(setup->pool, &setup->unexported_labels, step->subject);
+	}
+}
+
+static void list_exported_keys(struct setup *setup, const struct password_notes *notes)
+{
+	for (size_t i = 0; i < notes->count; i++) {
+		const uint64_t reference = notes->items[i].verifier;
+
+		if (find_wrap(notes, reference) == i && is_gone(setup, setup->baseline, reference))
+			*POOL_ADD(setup->pool, setup->exported_keys, setup->n_exported_keys) =
+			    (struct exported_key){reference, is_saved(setup, 0, notes, reference)};
+	}
+}
+
 int exports_learn(struct setup *setup, struct error *err)
 {
 	struct drill_trial baseline = {.change = NULL};
@@ -92,13 +138,8 @@ int exports_learn(struct setup *setup, struct error *err)
 		rc = changes_read_trial(setup, 0, NULL, &baseline, err);
 	if (rc != 0)
 		return rc;
-	for (size_t i = 0; i < baseline.n_steps; i++) {
-		const struct drill_step *step = &baseline.steps[i];
-
-		if (is_deletion(step) && step->subject[0] != '\0' &&
-		    find_wrap(&notes, step->deleted_key) == notes.count)
-			drill_names_add(setup->pool, &setup->unexported_labels, step->subject);
-	}
+	list_unexported_labels(setup, &baseline, &notes);
+	list_exported_keys(setup, &notes);
 	setup->only_exports = tallies_get(&setup->changes, "key-unwrap") == 0 &&
 			      tallies_get(&setup->changes, "ImportKeyMaterial") == 0;
 	setup->exports = count_exports(setup, 0, setup->baseline, &baseline, &notes);
@@ -106,20 +147,43 @@ int exports_learn(struct setup *setup, struct error *err)
 }
 
 /*
- * Returns true if the tested command deleted as many keys in this trial as in the baseline run.
- * That includes the keys that existed before the run. If the command deletes only keys that it
- * created itself, the final state must match the baseline's instead.
+ * Returns true if this trial removed as many of the existing keys as the baseline did. If the
+ * command deletes only keys that it created itself, the final state must match the baseline's
+ * instead.
  */
 static bool has_deleted_all(
     const struct setup *setup, const struct drill_state *state, const struct drill_trial *trial)
 {
 	const size_t n_removed = drill_state_count_removed(setup->baseline);
 
-	if (count_deletions(setup, trial) < setup->exports.n_deleted)
-		return false;
 	if (n_removed > 0)
 		return drill_state_count_removed(state) == n_removed;
 	return setup->only_exports && setup->exports.n_saved > 0 && trial->differences.count == 0;
+}
+
+enum loss { LOSS_NONE, LOSS_NOT_WRAPPED, LOSS_NOT_SAVED };
+
+static enum loss find_loss_by_reference(const struct setup *setup, size_t number,
+    const struct drill_state *state, const struct password_notes *notes)
+{
+	for (size_t i = 0; i < setup->n_exported_keys; i++) {
+		const struct exported_key *key = &setup->exported_keys[i];
+
+		if (!is_gone(setup, state, key->reference))
+			continue;
+		if (!was_wrapped(notes, key->reference))
+			return LOSS_NOT_WRAPPED;
+		if (key->is_saved && !is_saved(setup, number, notes, key->reference))
+			return LOSS_NOT_SAVED;
+	}
+	return LOSS_NONE;
+}
+
+static enum loss find_loss_by_count(const struct exports *actual, const struct exports *expected)
+{
+	if (actual->n_wrapped < expected->n_wrapped)
+		return LOSS_NOT_WRAPPED;
+	return actual->n_saved < expected->n_saved ? LOSS_NOT_SAVED : LOSS_NONE;
 }
 
 int exports_check(const struct setup *setup, size_t number, const struct drill_state *state,
@@ -130,6 +194,7 @@ int exports_check(const struct setup *setup, size_t number, const struct drill_s
 	struct password_notes notes;
 	struct exports actual;
 	const char *detail;
+	enum loss loss;
 	int rc;
 
 	if (!trial->change || expected->n_wrapped == 0 || !has_deleted_all(setup, state, trial))
@@ -138,12 +203,17 @@ int exports_check(const struct setup *setup, size_t number, const struct drill_s
 	if (rc != 0)
 		return rc;
 	actual = count_exports(setup, number, state, trial, &notes);
-	if (actual.n_wrapped < expected->n_wrapped)
+	/* A trial that deletes fewer keys also exports fewer, so the counts alone prove no loss. */
+	if (actual.n_deleted < expected->n_deleted)
+		loss = find_loss_by_reference(setup, number, state, &notes);
+	else
+		loss = find_loss_by_count(&actual, expected);
+	if (loss == LOSS_NOT_WRAPPED)
 		detail = pool_format(setup->pool,
 		    "is lost. The command deleted a key that it hadn't exported. It exported "
 		    "%zu of the deleted keys in this trial, compared with %zu in the baseline run",
 		    actual.n_wrapped, expected->n_wrapped);
-	else if (actual.n_saved < expected->n_saved)
+	else if (loss == LOSS_NOT_SAVED)
 		detail = pool_format(setup->pool,
 		    "is lost. None of the files that the command wrote contains an exported copy "
 		    "of the key. The drill found only %zu exported %s in those files, but "
