@@ -204,7 +204,7 @@ static void append_bypass(struct bytes *text, const char *variable)
 	bytes_append_format(text,
 	    "  case \",$%s,\" in\n"
 	    "    \",*,\" | *\",$localhsm_host,\"* | *\", $localhsm_host,\"*) ;;\n"
-	    "    *) %s=\"$localhsm_host${%s:+,$%s}\" ;;\n"
+	    "    \",\"*) %s=\"$localhsm_host${%s:+,$%s}\" ;;\n"
 	    "  esac;\n",
 	    variable, variable, variable, variable);
 }
@@ -215,7 +215,8 @@ static void append_bypass(struct bytes *text, const char *variable)
  * Programs differ in which variable they read, so an empty list starts as a copy of the other. The
  * value "*" is left alone, because it matches all hosts only if it is the entire value.
  *
- * The semicolons keep the commands valid if an unquoted 'eval $(...)' joins the lines.
+ * An unquoted 'eval $(...)' joins the lines and expands file name patterns. The commands therefore
+ * end with semicolons, and avoid the word "*)", which would match a file such as "notes (1)".
  */
 static void append_proxy_settings(struct bytes *text, const struct server_address *address)
 {

@@ -142,6 +142,7 @@ class ClientsTest(EndpointTest):
             for shell in filter(None, map(shutil.which, ("bash", "dash", "zsh"))):
                 done = self.estate.run(shell, "-c", script, env=dict(zip(("no_proxy", "NO_PROXY"), before)), check=True)
                 self.assertEqual(after, done.stdout.splitlines(), shell)
+        self.estate.write("notes (1)", "An unquoted eval must not expand a pattern to this file's name.")
         done = self.estate.shell("eval $(cat settings); printenv no_proxy AWS_EC2_METADATA_DISABLED",
                                  env={"no_proxy": "a", "AWS_EC2_METADATA_DISABLED": None})
         self.assertEqual([f"::1,{ours},a", "true"], done.stdout.split())
