@@ -50,7 +50,7 @@ static void print_guess(enum guess_id id, struct bytes *out)
 	man_sentences(guess_text(id), out);
 	if (guess_is_documented(id))
 		bytes_append_text(out,
-		    "This behavior is no longer a guess, so reports omit it and the drill\n"
+		    "AWS documents this behavior, so reports omit it and the drill\n"
 		    "tries no alternative.\n");
 	else if (guess_is_standing(id))
 		bytes_append_text(
