@@ -86,8 +86,8 @@ struct setup {
 	struct exported_key *exported_keys;
 	size_t n_exported_keys;
 	/*
-	 * The labels by which the baseline deletes only keys that it doesn't wrap, such as
-	 * transport keys. The empty label stands for every deletion that specifies no label.
+	 * The labels of the keys that the baseline deletes without wrapping them, such as transport
+	 * keys. An empty string matches every deletion that selects its key without a label.
 	 */
 	struct drill_names unexported_labels;
 	struct tallies changes; /* The number of changes of each type in the baseline. */

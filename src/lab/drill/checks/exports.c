@@ -96,7 +96,11 @@ static struct exports count_exports(const struct setup *setup, size_t number,
 	return exports;
 }
 
-/* A label that an exported key also has, as the halves of a key pair often do, isn't listed. */
+/*
+ * Records the labels of the keys that the baseline deletes without wrapping them. A label is
+ * omitted if an exported key has it too, because that key's deletion must still be counted. For
+ * example, a public key often has the same label as its private key.
+ */
 static void list_unexported_labels(
     struct setup *setup, const struct drill_trial *baseline, const struct password_notes *notes)
 {
@@ -203,7 +207,10 @@ int exports_check(const struct setup *setup, size_t number, const struct drill_s
 	if (rc != 0)
 		return rc;
 	actual = count_exports(setup, number, state, trial, &notes);
-	/* A trial that deletes fewer keys also exports fewer, so the counts alone prove no loss. */
+	/*
+	 * Only the exports of deleted keys are counted. If the trial deleted fewer keys than the
+	 * baseline, a lower count doesn't show a loss, so check the existing keys individually.
+	 */
 	if (actual.n_deleted < expected->n_deleted)
 		loss = find_loss_by_reference(setup, number, state, &notes);
 	else
