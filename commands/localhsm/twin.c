@@ -130,7 +130,8 @@ static void start_journal(struct command_context *context, struct estate *estate
 {
 	struct error err = ERROR_INIT;
 
-	if (estate_journal_start(estate, movement_begin, &err) == 0)
+	if (movement_add_twins(estate, &err) == 0 &&
+	    estate_journal_start(estate, movement_begin, &err) == 0)
 		return;
 	error_after_change(&err);
 	error_prefix(&err, "The twin was created, but localhsm couldn't start recording commands "

@@ -52,6 +52,15 @@ enum movement_route {
 
 enum in_place { IN_PLACE_NONE, IN_PLACE_RUNNING, IN_PLACE_DONE, IN_PLACE_ROLLED_BACK };
 
+/* A backup that contains a deleted key. */
+struct movement_backup {
+	char id[RESOURCE_ID_MAX + 1]; /* Empty if there is no such backup. */
+	char region[REGION_MAX + 1];
+	bool is_copy; /* True if the backup was copied from another Region. */
+	bool is_pending_deletion;
+	int64_t until; /* When the backup expires or is permanently deleted, or 0 if it is kept. */
+};
+
 /*
  * Describes how a cluster can be rolled back, and how its deleted keys can be recovered. Times are
  * in microseconds since the Unix epoch.
@@ -68,12 +77,9 @@ struct rollback {
 	 * backups that must be restored to recover them.
 	 */
 	size_t n_in_backups, n_backups;
-	/*
-	 * ID of the backup that expires first, among the backups that are needed to recover the
-	 * deleted keys.
+	/* The backup that expires first, among those that are needed to recover the deleted keys.
 	 */
-	char backup_id[RESOURCE_ID_MAX + 1];
-	int64_t backup_until; /* When backup 'backup_id' expires, or 0 if it never expires. */
+	struct movement_backup backup;
 	/*
 	 * The inventory may omit details of a backup. These fields are true if localhsm had to
 	 * assume the backup's contents or its retention period, respectively.
@@ -108,6 +114,8 @@ struct movement_site {
 	enum hsm_type type, first_type;
 	enum cluster_mode mode;
 	enum in_place in_place;
+	/* True if an in-place migration was rolled back, even if a later one succeeded. */
+	bool was_rolled_back;
 	bool is_twin;
 	/*
 	 * Bit mask (enum presumption) of the real cluster's properties that are unknown and had to
@@ -138,11 +146,7 @@ struct movement_key {
 	 * tell whether the user excluded the key on purpose.
 	 */
 	const char *note;
-	/*
-	 * If the key was deleted, this is the ID of the newest backup that still contains it. The
-	 * string is empty if there is no such backup.
-	 */
-	char backup_id[RESOURCE_ID_MAX + 1];
+	struct movement_backup backup; /* Set only if the key was deleted. */
 	bool is_backup_presumed;
 	/* The key's copies, one for each location that the key was migrated to. */
 	const struct movement_copy *copies;
@@ -304,15 +308,12 @@ struct movement {
 	struct survey *survey; /* Private working state, which owns the strings in the results. */
 };
 
-/*
- * Analyzes how keys were migrated. 'began' is the time when the journal was turned on, taken from
- * struct journal_report. The caller must call movement_done(), even after a failure.
- */
-MUST_CHECK int movement_read(
-    struct estate *estate, int64_t began, struct movement *movement, struct error *err);
+struct journal_report;
+/* Analyzes how keys were migrated. The caller must call movement_done(), even after a failure. */
+MUST_CHECK int movement_read(struct estate *estate, const struct journal_report *journal,
+    struct movement *movement, struct error *err);
 void movement_done(struct movement *movement);
 
-struct journal_report;
 /*
  * Sets 'signed_with_twin_keys' if a command in the journal used a dummy signing key for a quorum
  * approval, a key registration, or a login. A twin has such dummy keys in place of the users' real
@@ -325,5 +326,10 @@ void movement_find_twin_signatures(struct movement *movement, const struct journ
  * to a key. Pass this function to estate_journal_start().
  */
 MUST_CHECK int movement_begin(struct estate *estate, struct error *err);
+/*
+ * Adds the settings of new twins to the initial state, because the real clusters had those settings
+ * before the rehearsal. Does nothing if the journal is off.
+ */
+MUST_CHECK int movement_add_twins(struct estate *estate, struct error *err);
 
 #endif

@@ -26,7 +26,7 @@ JSON_ROW(put_copy, COPY_COLUMNS, const struct movement_copy *copy)
 	IF(!key->site->is_kms, TEXT, "key-type", key_type_name(key->type))                         \
 	X(TEXT, "class", key_class_name(key->class))                                               \
 	X(NONEMPTY, "note", key->note)                                                             \
-	X(NONEMPTY, "backup-id", key->backup_id)                                                   \
+	X(NONEMPTY, "backup-id", key->backup.id)                                                   \
 	IF(key->is_backup_presumed, BOOL, "backup-presumed", true)                                 \
 	X(LIST, "copies", EACH(key->n_copies), put_copy, &key->copies[i])
 JSON_ROW(put_key, KEY_COLUMNS, const struct movement_key *key)
@@ -57,7 +57,7 @@ static const char *const recovery_names[] = {[RECOVERY_ROLLED_BACK] = "rolled-ba
 
 static int64_t deadline_of(const struct rollback *back, enum recovery_method method)
 {
-	return method == RECOVERY_BACKUP ? back->backup_until : back->rollback_until;
+	return method == RECOVERY_BACKUP ? back->backup.until : back->rollback_until;
 }
 
 #define ROLLBACK_COLUMNS(X, IF)                                                                    \
@@ -65,7 +65,7 @@ static int64_t deadline_of(const struct rollback *back, enum recovery_method met
 	X(TEXT, "way", recovery_names[method])                                                     \
 	IF(deadline_of(&site->rollback, method) != 0, TIME, "deadline",                            \
 	    deadline_of(&site->rollback, method))                                                  \
-	X(NONEMPTY, "backup-id", site->rollback.backup_id)                                         \
+	X(NONEMPTY, "backup-id", site->rollback.backup.id)                                         \
 	IF(site->rollback.presumes_contents, BOOL, "backup-presumed", true)                        \
 	IF(method == RECOVERY_BACKUP && site->rollback.presumes_retention, BOOL,                   \
 	    "deadline-presumed", true)                                                             \

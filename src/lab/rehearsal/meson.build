@@ -12,6 +12,7 @@ sources = files(
   'movement/outcome.c',
   'movement/protection.c',
   'movement/record.c',
+  'movement/repairs.c',
   'movement/rollback.c',
   'movement/signing.c',
   'movement/sites.c',

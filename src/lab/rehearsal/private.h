@@ -94,5 +94,8 @@ struct journal_line {
  * may reject. Otherwise, reads only those about guesses.
  */
 bool rehearsal_next_line(const char **at, bool of_leniencies, struct journal_line *line);
+/* Says if a backup is outside the Region of 'site', or must be recovered before it can be used. */
+void rehearsal_say_backup_state(
+    struct page *page, const struct movement_site *site, const struct movement_backup *backup);
 
 #endif

@@ -114,8 +114,7 @@ int rehearsal_read(struct estate *estate, const struct rehearsal_options *option
 	rc = estate_journal_read(estate, USEC_PER_SEC / (int64_t)options->calls_per_second,
 	    &rehearsal->full_journal, err);
 	if (rc == 0)
-		rc =
-		    movement_read(estate, rehearsal->full_journal.began, &rehearsal->movement, err);
+		rc = movement_read(estate, &rehearsal->full_journal, &rehearsal->movement, err);
 	if (rc == 0)
 		rc = estate_log_gap(estate, rehearsal->full_journal.began, &rehearsal->gap, err);
 	rehearsal->cost = options->price * rehearsal->full_journal.hsm_hours;

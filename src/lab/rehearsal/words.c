@@ -134,6 +134,20 @@ static void write_losses(const struct movement *movement, struct bytes *out)
 		    others);
 }
 
+static void write_rollbacks(const struct movement *movement, struct bytes *out)
+{
+	for (size_t i = 0; i < movement->n_sites; i++) {
+		const struct movement_site *site = &movement->sites[i];
+
+		if (site->was_rolled_back)
+			bytes_append_format(out,
+			    site->in_place == IN_PLACE_DONE
+				? " An earlier in-place migration of %s was rolled back."
+				: " The in-place migration of %s was rolled back.",
+			    site->id);
+	}
+}
+
 void movement_headline(const struct movement *movement, struct bytes *out)
 {
 	const size_t deleted = movement->counts[OUTCOME_DELETED];
@@ -141,6 +155,8 @@ void movement_headline(const struct movement *movement, struct bytes *out)
 	const size_t unknown = movement->counts[OUTCOME_UNKNOWN];
 
 	write_result(movement, out);
+	if (movement->verdict != VERDICT_ROLLED_BACK)
+		write_rollbacks(movement, out);
 	if (deleted > 0)
 		bytes_append_format(out,
 		    deleted == 1 ? " %zu key was deleted without being migrated."

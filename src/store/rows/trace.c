@@ -106,15 +106,34 @@ static int append(struct store *store, const char *text, struct error *err)
 	return rc != 0 ? rc : write_head(store, &head, err);
 }
 
+static int format_row(int64_t at, const struct bytes *blob, struct bytes *text, struct error *err)
+{
+	bytes_append_format(text, "%" PRId64 " ", at);
+	bytes_append_base64(text, blob->data, blob->len);
+	return bytes_failed(blob) || bytes_failed(text) ? error_raise(err, ERR_MEMORY) : 0;
+}
+
 int store_trace_add(struct store *store, const struct bytes *blob, struct error *err)
 {
 	struct bytes text = BYTES_INIT;
-	int rc;
+	int rc = format_row(store_monotonic_now(store), blob, &text, err);
 
-	bytes_append_format(&text, "%" PRId64 " ", store_monotonic_now(store));
-	bytes_append_base64(&text, blob->data, blob->len);
-	rc = bytes_failed(blob) || bytes_failed(&text) ? error_raise(err, ERR_MEMORY)
-						       : append(store, bytes_text(&text), err);
+	if (rc == 0)
+		rc = append(store, bytes_text(&text), err);
+	bytes_done(&text);
+	return rc;
+}
+
+int store_trace_replace_first(
+    struct store *store, int64_t at, const struct bytes *blob, struct error *err)
+{
+	struct bytes text = BYTES_INIT;
+	char name[NAME_SIZE];
+	int rc = format_row(at, blob, &text, err);
+
+	name_row(0, name);
+	if (rc == 0)
+		rc = store_setting_set(store, name, bytes_text(&text), err);
 	bytes_done(&text);
 	return rc;
 }
@@ -136,18 +155,29 @@ static int take_row(const char *text, store_trace_fn *take, void *context, struc
 	return rc;
 }
 
+static int visit_row(
+    struct store *store, uint64_t index, store_trace_fn *take, void *context, struct error *err)
+{
+	char *text = NULL;
+	int rc = read_row(store, index, &text, err);
+
+	if (text)
+		rc = take_row(text, take, context, err);
+	free(text);
+	return rc;
+}
+
+int store_trace_first(struct store *store, store_trace_fn *take, void *context, struct error *err)
+{
+	return visit_row(store, 0, take, context, err);
+}
+
 int store_trace_each(struct store *store, store_trace_fn *take, void *context, struct error *err)
 {
 	struct head head;
 	int rc = read_head(store, &head, err);
 
-	for (uint64_t i = 0; rc == 0 && i < head.count; i++) {
-		char *text = NULL;
-
-		rc = read_row(store, i, &text, err);
-		if (text)
-			rc = take_row(text, take, context, err);
-		free(text);
-	}
+	for (uint64_t i = 0; rc == 0 && i < head.count; i++)
+		rc = visit_row(store, i, take, context, err);
 	return rc;
 }

@@ -28,5 +28,10 @@ typedef int store_trace_fn(void *context, int64_t at, const struct bytes *blob, 
 /* Calls 'take' for each record of key activity, oldest first. */
 MUST_CHECK int store_trace_each(
     struct store *store, store_trace_fn *take, void *context, struct error *err);
+/* Calls 'take' for the first record. */
+MUST_CHECK int store_trace_first(
+    struct store *store, store_trace_fn *take, void *context, struct error *err);
+MUST_CHECK int store_trace_replace_first(
+    struct store *store, int64_t at, const struct bytes *blob, struct error *err);
 
 #endif

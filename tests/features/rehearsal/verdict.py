@@ -60,6 +60,9 @@ class Rehearsal(LabTest):
     def aws(self, *words):
         return self.estate.lab_command("cloudhsmv2", *words).answer
 
+    def clone(self, *words):
+        self.destination = self.estate.lab_command("up", "--clone-of", self.source, *words).data["cluster-id"]
+
     def delete_hsms(self, cluster):
         for hsm in self.aws("describe-clusters", "--filters", f"clusterIds={cluster}")["Clusters"][0]["Hsms"]:
             self.aws("delete-hsm", "--cluster-id", cluster, "--hsm-id", hsm["HsmId"])
@@ -352,6 +355,9 @@ class Kms(Rehearsal):
         self.assertSays("multi-tenant KMS instead of a dedicated HSM (3 keys)")
         self.estate.lab_command("kms", "delete-imported-key-material", "--key-id", secret)
         self.assertOutcome("keys-left", moved="pub priv", left="secret other")
+        self.estate.lab_command("kms", "delete-imported-key-material", "--key-id", pair)
+        self.delete(self.source, "secret")
+        self.assertOutcome("keys-deleted", deleted="secret")
 
 
 class Clones(Rehearsal):
@@ -419,6 +425,127 @@ class InPlace(Rehearsal):
         self.migrate()
         self.aws("modify-cluster", "--cluster-id", self.source, "--hsm-type", "hsm1.medium")
         self.assertOutcome("rolled-back", deleted="after")
+
+    def test_key_of_a_smoke_test_is_not_part_of_the_migration(self):
+        self.migrate()
+        self.delete(self.source, "after")
+        self.assertOutcome("all-moved", moved="a b")
+        self.delete(self.source, "a")
+        self.assertOutcome("keys-deleted", moved="b", deleted="a")
+
+    def test_clone_does_not_hide_a_rollback(self):
+        self.use("hsm1")
+        self.generate("a")
+        self.begin()
+        self.clone()
+        for hsm_type in "hsm2m.medium", "hsm1.medium":
+            self.aws("modify-cluster", "--cluster-id", self.source, "--hsm-type", hsm_type)
+        self.assertOutcome("rolled-back", moved="a")
+        self.clone("--hsm-type", "hsm2m.medium")
+        self.assertIn(f"The in-place migration of {self.source} was rolled back.",
+                      self.assertOutcome("all-moved", moved="a")["summary"])
+
+
+class Protection(Rehearsal):
+    def tighten(self, cluster):
+        self.estate.ask("quorum", "token-sign", "set-quorum-value", "--service", "user", "--value", "2",
+                        "--cluster-id", cluster, as_user=ADMIN)
+        self.do(cluster, "key set-attribute --filter attr.label=a --name wrap-with-trusted --value true")
+
+    def test_every_hsm_is_judged(self):
+        for index in 0, 1:
+            self.use("quorum")
+            self.generate("a")
+            self.begin()
+            self.clone()
+            self.tighten(self.source)
+            hsms = self.aws("describe-clusters", "--filters", f"clusterIds={self.destination}")["Clusters"][0]["Hsms"]
+            self.estate.lab_command("fault", "set", "--hsm-id", hsms[index]["HsmId"], "--kind", "lost-write")
+            self.tighten(self.destination)
+            self.estate.lab_command("fault", "clear")
+            self.assertCountEqual([each["detail"] for each in self.report()["lowered"]],
+                                  ["user: from 2 to none", "wrap-with-trusted=false"])
+            # In the next rehearsal, the cluster is inconsistent from the start.
+            self.estate.lab_command("set", "journal", "off")
+            self.begin()
+            self.assertEqual(self.lowered(), set())
+
+    def test_every_copy_is_judged(self):
+        self.use("empty_strangers")
+        self.generate("a")
+        self.begin()
+        self.make_transport()
+        self.wrap("a")
+        self.do(self.destination, f"key unwrap rsa-aes --filter attr.label=t-priv {OAEP} --data-path a.bin "
+                "--key-type-class aes --label trial --attributes decrypt=true")
+        self.assertEqual(self.lowered(), {("usage", "trial", "decrypt=true")})
+        self.delete(self.destination, "trial")
+        self.assertEqual(self.lowered(), set())
+
+    def test_twin_that_is_created_while_the_journal_is_on_has_an_initial_state(self):
+        self.use("hsm2m")
+        self.generate("a")
+        self.begin()
+        files = lists.example()
+        files[f"{lists.CLUSTER}/users.json"]["data"]["users"][1]["quorum"] = [
+            {"strategy": "token-sign", "status": "enabled"}]
+        lists.write(self.estate.path("lists"), files)
+        self.estate.run("localhsm", "twin", "lists", "--password", PASSWORD, check=True)
+        self.estate.ask("user", "change-password", "--username", "alice", "--role", "crypto-user", "--password",
+                        "Another1!", "--deregister-quorum", "--cluster-id", lists.CLUSTER, as_user=ADMIN)
+        self.delete(self.source, "a")
+        self.assertEqual(self.lowered(), {("registration", None, "alice")})
+        self.assertOutcome("no-migration", deleted="a")
+
+
+class Backups(Rehearsal):
+    def named(self):
+        key, = self.report()["keys"]
+        return key["backup-id"]
+
+    def ready(self, cluster, *words):
+        backups = self.aws("describe-backups", "--filters", f"clusterIds={cluster},states=READY", *words)["Backups"]
+        return [backup["BackupId"] for backup in backups]
+
+    def test_report_names_a_backup_that_can_be_restored(self):
+        self.use("hsm2m")
+        self.generate("a")
+        self.begin()
+        self.estate.lab_command("clock", "advance", "--by", "2d")
+        self.estate.lab_command("down", self.source, "--yes")
+        self.aws("copy-backup-to-region", "--backup-id", self.named(), "--destination-region", "us-west-2")
+        self.aws("delete-backup", "--backup-id", self.named())
+        self.assertIn(self.named(), self.ready(self.source))
+        for backup in self.ready(self.source):
+            self.aws("delete-backup", "--backup-id", backup)
+        self.assertEqual([self.named()], self.ready(self.source, "--region", "us-west-2"))
+        self.assertSays("The backup is in Region us-west-2.")
+        self.aws("delete-backup", "--backup-id", self.named(), "--region", "us-west-2")
+        self.assertSays("first recover it with restore-backup")
+        region = ["--region", "us-west-2"] if "us-west-2." in self.page() else []
+        self.aws("restore-backup", "--backup-id", self.named(), *region)
+        self.estate.lab_command("up", "--source-backup-id", self.named(), *region)
+        self.assertOutcome("all-moved", moved="a")
+
+    def test_destinations_backup_is_searched(self):
+        self.use("empty_strangers")
+        self.generate("a")
+        self.begin()
+        self.make_transport()
+        self.wrap("a")
+        self.remove_transport()
+        self.delete(self.source, "a")
+        self.estate.lab_command("down", self.destination, "--yes")
+        self.assertIn(self.named(), self.ready(self.destination))
+
+    def test_deleting_the_clone_and_the_original_key_is_a_loss(self):
+        self.use("hsm2m")
+        self.generate("a")
+        self.begin()
+        self.clone()
+        self.estate.lab_command("down", self.destination, "--yes")
+        self.delete(self.source, "a")
+        self.assertOutcome("keys-deleted", deleted="a")
 
 
 class Output(Rehearsal):

@@ -86,6 +86,50 @@ class CopyTest(LabTest):
         return [re.search(r"Opcode : (\w+)", event["message"])[1] for event in log["events"]]
 
 
+class FinalState(CopyTest):
+    def verdict(self):
+        return self.report()["migration"]["verdict"]
+
+    def set_password(self):
+        self.estate.ask("user", "change-password", "--username", "bob", "--role", "crypto-user", "--password",
+                        "Another1!", as_user=ADMIN)
+
+    def test_a_loss_counts_until_it_is_repaired(self):
+        for change in lambda: self.estate.make_users("carol"), self.set_password:
+            self.begin("on")
+            with self.missed_by(1):
+                change()
+            self.modify()
+            self.assertEqual(self.verdict(), "lost")
+            change()
+            self.assertEqual(self.verdict(), "all-moved")
+            # The rollback discards the repair, so the second migration starts without it.
+            self.modify("hsm1.medium")
+            self.modify()
+            self.assertEqual(self.verdict(), "lost")
+            self.modify("hsm1.medium")
+            change()
+            self.modify()
+            self.assertEqual(self.verdict(), "all-moved")
+            self.assertIn(f"An earlier in-place migration of {self.cluster} was rolled back.",
+                          self.report()["migration"]["summary"])
+
+    def test_a_deleted_clones_loss_counts_only_while_its_own_clone_has_it(self):
+        self.begin("on")
+        self.estate.lab_command("set", "quota-hsms", "--number", "12")
+        with self.missed_by(1):
+            self.estate.make_users("carol")
+        self.advance("1d")
+        first = self.clone()
+        second = self.estate.lab_command("up", "--clone-of", first).data["cluster-id"]
+        self.estate.lab_command("down", first, "--yes")
+        self.estate.make_users("carol", cluster=self.cluster)
+        self.estate.lab_command("up", "--clone-of", self.cluster)
+        self.assertEqual(self.verdict(), "lost")
+        self.estate.lab_command("down", second, "--yes")
+        self.assertEqual(self.verdict(), "all-moved")
+
+
 class Strict(CopyTest):
     def test_migration_loses_a_user_missing_from_either_hsm(self):
         for index in range(2):

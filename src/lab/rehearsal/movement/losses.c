@@ -11,25 +11,59 @@
 #include <stdlib.h>
 #include <string.h>
 
+bool survey_is_type_change(const struct note_row *note, const char *cluster_id)
+{
+	return note->kind == CHANGE_MODIFY_CLUSTER && note->count > 0 &&
+	       strcmp(note->cluster_id, cluster_id) == 0;
+}
+
+/* Returns the last of the notes that requests a migration or rollback of the cluster, or NULL. */
+static const struct note_row *find_last_request(
+    const struct note_row *notes, size_t count, const char *cluster_id)
+{
+	while (count-- > 0) {
+		if (survey_is_type_change(&notes[count], cluster_id))
+			return &notes[count];
+	}
+	return NULL;
+}
+
+static bool fails_migration(const struct movement_site *site, const struct movement_loss *loss)
+{
+	/* A second migration starts from what the rollback restored, and so inherits its losses. */
+	if (loss->copy == COPY_MIGRATION || loss->copy == COPY_ROLLBACK)
+		return site->in_place == IN_PLACE_DONE;
+	return loss->copy == COPY_CLONE && loss->lack.kind != LACK_KEY;
+}
+
 /*
  * Records the users, keys, and settings that were lost when a backup or a new HSM was created. Each
- * is copied from a single HSM, so it omits anything that is missing from that HSM. Takes ownership
- * of the names in 'origin'.
+ * is copied from a single HSM, so it omits anything that is missing from that HSM. 'request' is the
+ * cluster's last change of HSM type before 'note', or NULL.
  */
-static void add_losses(
-    struct movement *movement, const struct note_row *note, struct backup_origin *origin)
+static int add_losses(struct survey *survey, size_t site, const struct note_row *note,
+    const struct note_row *request, struct error *err)
 {
-	for (size_t i = 0; i < origin->lacks.count; i++) {
-		struct movement_loss *loss =
-		    POOL_ADD(&movement->pool, movement->losses, movement->n_losses);
+	struct movement *movement = survey->movement;
+	struct backup_origin origin;
+	const int rc = origin_parse(note->name, &origin, err);
 
-		loss->copy = (enum copy_kind)note->count;
-		memcpy(loss->cluster_id, note->cluster_id, sizeof(loss->cluster_id));
-		memcpy(loss->hsm_id, origin->hsm_id, sizeof(loss->hsm_id));
-		loss->lack = origin->lacks.items[i];
+	for (size_t i = 0; rc == 0 && i < origin.lacks.count; i++) {
+		struct movement_loss loss = {
+		    .copy = (enum copy_kind)note->count, .lack = origin.lacks.items[i]};
+
+		loss.affects_verdict = fails_migration(&movement->sites[site], &loss);
+		if (loss.affects_verdict &&
+		    !survey_loss_remains(survey, site, &loss.lack, request ? request->entry : 0))
+			continue;
+		memcpy(loss.cluster_id, note->cluster_id, sizeof(loss.cluster_id));
+		memcpy(loss.hsm_id, origin.hsm_id, sizeof(loss.hsm_id));
+		*POOL_ADD(&movement->pool, movement->losses, movement->n_losses) = loss;
 		if (!movement->pool.failed)
-			origin->lacks.items[i].name = NULL;
+			origin.lacks.items[i].name = NULL;
 	}
+	lacks_done(&origin.lacks);
+	return rc;
 }
 
 static int compare_losses(const struct movement_loss *x, const struct movement_loss *y)
@@ -74,23 +108,6 @@ static void drop_repeats(struct movement *movement)
 	movement->n_losses = kept;
 }
 
-static bool is_in_place(
-    const struct movement *movement, const char *cluster_id, enum in_place in_place)
-{
-	for (size_t i = 0; i < movement->n_sites; i++) {
-		if (strcmp(movement->sites[i].id, cluster_id) == 0)
-			return movement->sites[i].in_place == in_place;
-	}
-	return false;
-}
-
-static bool fails_migration(const struct movement *movement, const struct movement_loss *loss)
-{
-	if (loss->copy == COPY_MIGRATION)
-		return is_in_place(movement, loss->cluster_id, IN_PLACE_DONE);
-	return loss->copy == COPY_CLONE && loss->lack.kind != LACK_KEY;
-}
-
 int survey_find_losses(
     struct survey *survey, const struct note_row *notes, size_t count, struct error *err)
 {
@@ -98,28 +115,27 @@ int survey_find_losses(
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && i < count; i++) {
-		struct backup_origin origin;
+		const struct note_row *note = &notes[i];
+		size_t site = NO_SITE;
 
-		if (notes[i].kind != NOTE_LACKS || notes[i].count >= COPY_KINDS)
+		if (note->kind == NOTE_LACKS && note->count < COPY_KINDS)
+			rc = survey_find_site(survey, note->cluster_id, &site, err);
+		if (site == NO_SITE)
 			continue;
 		/*
 		 * Ignore data that was lost in an in-place migration if that migration was rolled
 		 * back. If the data is still missing after the rollback, a separate record reports
 		 * it.
 		 */
-		if (notes[i].count == COPY_MIGRATION &&
-		    is_in_place(movement, notes[i].cluster_id, IN_PLACE_ROLLED_BACK))
+		if (note->count == COPY_MIGRATION &&
+		    (movement->sites[site].in_place == IN_PLACE_ROLLED_BACK ||
+			find_last_request(note, count - i, note->cluster_id)))
 			continue;
-		rc = origin_parse(notes[i].name, &origin, err);
-		if (rc == 0)
-			add_losses(movement, &notes[i], &origin);
-		lacks_done(&origin.lacks);
+		rc = add_losses(
+		    survey, site, note, find_last_request(notes, i, note->cluster_id), err);
 	}
 	drop_repeats(movement);
-	for (size_t i = 0; i < movement->n_losses; i++) {
-		movement->losses[i].affects_verdict =
-		    fails_migration(movement, &movement->losses[i]);
+	for (size_t i = 0; i < movement->n_losses; i++)
 		movement->n_lost += movement->losses[i].affects_verdict;
-	}
 	return rc;
 }

@@ -43,31 +43,30 @@ void movement_done(struct movement *movement)
 }
 
 /*
- * Returns true if an in-place migration of the cluster was requested. This searches the recorded
- * requests, because the cluster's own record shows no sign of a migration after a rollback.
+ * Counts the requests to migrate the cluster in place or to roll it back. The cluster's own record
+ * shows no sign of a migration after a rollback.
  */
-static bool has_migration_request(
-    const struct note_row *notes, size_t count, const char *cluster_id)
+static size_t count_type_changes(const struct note_row *notes, size_t count, const char *cluster_id)
 {
-	for (size_t i = 0; i < count; i++) {
-		if (notes[i].kind == CHANGE_MODIFY_CLUSTER && notes[i].count > 0 &&
-		    strcmp(notes[i].cluster_id, cluster_id) == 0)
-			return true;
-	}
-	return false;
+	size_t requests = 0;
+
+	for (size_t i = 0; i < count; i++)
+		requests += survey_is_type_change(&notes[i], cluster_id);
+	return requests;
 }
 
 static void find_in_place(struct survey *survey, const struct note_row *notes, size_t count)
 {
 	for (size_t i = 0; i < survey->movement->n_sites; i++) {
 		struct movement_site *site = &survey->movement->sites[i];
+		const size_t requests = count_type_changes(notes, count, site->id);
 
 		if (site->in_place == IN_PLACE_RUNNING ||
-		    (site->type == site->first_type &&
-			!has_migration_request(notes, count, site->id)))
+		    (site->type == site->first_type && requests == 0))
 			continue;
 		site->in_place =
 		    survey->facts[i].migrated_at != 0 ? IN_PLACE_DONE : IN_PLACE_ROLLED_BACK;
+		site->was_rolled_back = site->in_place == IN_PLACE_ROLLED_BACK || requests > 1;
 		if (site->in_place == IN_PLACE_DONE)
 			site->first_type = HSM_TYPE_HSM1_MEDIUM;
 	}
@@ -87,6 +86,19 @@ static int read_notes(struct survey *survey, struct error *err)
 	return rc;
 }
 
+/* Returns true if the rehearsal has moved keys to KMS or to the newer HSM type. */
+static bool has_left_hsm1(const struct movement *movement)
+{
+	for (size_t i = 0; i < movement->n_sites; i++) {
+		const struct movement_site *site = &movement->sites[i];
+
+		if (site->in_place == IN_PLACE_DONE ||
+		    (site->is_destination && (site->is_kms || site->type != HSM_TYPE_HSM1_MEDIUM)))
+			return true;
+	}
+	return false;
+}
+
 static enum movement_verdict find_verdict(const struct movement *movement)
 {
 	bool has[IN_PLACE_ROLLED_BACK + 1] = {false}, has_source = false;
@@ -95,7 +107,8 @@ static enum movement_verdict find_verdict(const struct movement *movement)
 		has[movement->sites[i].in_place] = true;
 		has_source |= movement->sites[i].is_source;
 	}
-	if (movement->n_deleted_copies > 0 && movement->counts[OUTCOME_DELETED] > 0)
+	if (movement->survey->has_lost_copied_key ||
+	    (movement->n_deleted_copies > 0 && movement->counts[OUTCOME_DELETED] > 0))
 		return VERDICT_KEYS_DELETED;
 	if (has_source || has[IN_PLACE_DONE]) {
 		if (movement->counts[OUTCOME_DELETED] > 0)
@@ -106,7 +119,10 @@ static enum movement_verdict find_verdict(const struct movement *movement)
 			return VERDICT_LOST;
 		if (movement->counts[OUTCOME_UNKNOWN] > 0)
 			return VERDICT_KEYS_UNKNOWN;
-		return has[IN_PLACE_RUNNING] ? VERDICT_RUNNING : VERDICT_ALL_MOVED;
+		/* A clone that still has the old HSM type doesn't make up for a rollback. */
+		if (!has[IN_PLACE_RUNNING] &&
+		    (!has[IN_PLACE_ROLLED_BACK] || has_left_hsm1(movement)))
+			return VERDICT_ALL_MOVED;
 	}
 	if (has[IN_PLACE_RUNNING])
 		return VERDICT_RUNNING;
@@ -174,22 +190,36 @@ static int by_kind(const void *a, const void *b)
 	return order != 0 ? order : COMPARE(x->reference, y->reference);
 }
 
+/* A key that changed after it was copied is compared twice: with its original, and with itself. */
+static void drop_repeated_downgrades(struct movement *movement)
+{
+	struct downgrade *all = movement->downgrades;
+	size_t kept = 0;
+
+	for (size_t i = 0; i < movement->n_downgrades; i++) {
+		if (kept == 0 || by_kind(&all[kept - 1], &all[i]) != 0)
+			all[kept++] = all[i];
+	}
+	movement->n_downgrades = kept;
+}
+
 static void sum_up(struct movement *movement)
 {
 	qsort(movement->keys, movement->n_keys, sizeof(*movement->keys), by_outcome);
 	array_sort(movement->flows, movement->n_flows, sizeof(*movement->flows), by_source);
 	array_sort(
 	    movement->downgrades, movement->n_downgrades, sizeof(*movement->downgrades), by_kind);
+	drop_repeated_downgrades(movement);
 	movement->verdict = find_verdict(movement);
 	sum_up_twins(movement);
 }
 
-static int analyze(struct survey *survey, int64_t began, struct error *err)
+static int analyze(struct survey *survey, struct error *err)
 {
 	int rc = survey_estate(survey, TRACE_PRESENT, err);
 
 	if (rc == 0)
-		rc = survey_read_records(survey, began, err);
+		rc = survey_read_records(survey, survey->journal->began, err);
 	if (rc != 0 || !survey->has_initial_state)
 		return rc;
 	rc = read_notes(survey, err);
@@ -208,8 +238,8 @@ static int analyze(struct survey *survey, int64_t began, struct error *err)
 	return rc;
 }
 
-int movement_read(
-    struct estate *estate, int64_t began, struct movement *movement, struct error *err)
+int movement_read(struct estate *estate, const struct journal_report *journal,
+    struct movement *movement, struct error *err)
 {
 	int rc = movement_init(movement, estate, err);
 
@@ -217,7 +247,8 @@ int movement_read(
 		rc = store_begin_read(estate->store, err);
 	if (rc != 0)
 		return rc;
-	rc = analyze(movement->survey, began, err);
+	movement->survey->journal = journal;
+	rc = analyze(movement->survey, err);
 	store_end_read(estate->store);
 	return rc == 0 ? pool_check(&movement->pool, err) : rc;
 }

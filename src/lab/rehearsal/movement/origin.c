@@ -39,6 +39,7 @@ static void add_occurrence(struct key_copy *copy, const struct occurrence *occur
 	enum trace_event event = occurrence->trace.event;
 
 	copy->last = &occurrence->trace;
+	copy->varying = occurrence->varying;
 	if (event == TRACE_CHANGED)
 		copy->changed = copy->last;
 	copy->is_preexisting |= event == TRACE_HELD;

@@ -54,13 +54,13 @@ static struct movement_key *add_key(
  * Adds an original key (not a copy) to the results. If the key was deleted, also adds it to the
  * list of keys to look for in backups.
  */
-static struct movement_key *add_original(
-    struct survey *survey, const struct key_copy *copy, enum movement_outcome outcome)
+static struct movement_key *add_original(struct survey *survey, const struct material *material,
+    const struct key_copy *copy, enum movement_outcome outcome)
 {
 	site_of(survey, copy)->n_keys++;
 	if (!copy->is_present)
-		survey->gone[survey->n_gone++] =
-		    (struct gone_key){.copy = copy, .key = survey->movement->n_keys};
+		survey->gone[survey->n_gone++] = (struct gone_key){
+		    .material = material, .copy = copy, .key = survey->movement->n_keys};
 	return add_key(survey, copy, outcome);
 }
 
@@ -83,10 +83,21 @@ static enum movement_route find_route(
 }
 
 /*
- * Finds a copy of 'key' in a cluster or KMS Region, or returns NULL if there is none. If there are
- * several copies, prefers one with the same owner. Ties are broken by label, and then by key
- * reference.
+ * Returns how closely 'copy' resembles 'key', or 0 if it isn't an existing copy of that key. The
+ * owner matters most, then the label, and then the key reference.
  */
+static unsigned rank_copy(
+    const struct survey *survey, const struct key_copy *key, const struct key_copy *copy)
+{
+	if (!copy->is_present || !survey_is_copy(survey, key, copy) ||
+	    !survey_is_confirmed_copy(key, copy))
+		return 0;
+	return 1U + (copy->last->reference == key->last->reference) +
+	       2U * (strcmp(copy->last->label, key->last->label) == 0) +
+	       4U * (strcmp(copy->last->owner, key->last->owner) == 0);
+}
+
+/* Finds the closest copy of 'key' in a cluster or KMS Region, or returns NULL if there is none. */
 static const struct key_copy *find_copy(const struct survey *survey,
     const struct material *material, const struct key_copy *key, size_t site)
 {
@@ -95,20 +106,39 @@ static const struct key_copy *find_copy(const struct survey *survey,
 
 	for (size_t i = 0; i < material->count; i++) {
 		const struct key_copy *at = &material->copies[i];
-		unsigned rank;
+		const unsigned rank = at->site == site ? rank_copy(survey, key, at) : 0;
 
-		if (at->site != site || !at->is_present || !survey_is_copy(survey, key, at) ||
-		    !survey_is_confirmed_copy(key, at))
-			continue;
-		rank = 1U + (at->last->reference == key->last->reference) +
-		       2U * (strcmp(at->last->label, key->last->label) == 0) +
-		       4U * (strcmp(at->last->owner, key->last->owner) == 0);
 		if (rank > best) {
 			copy = at;
 			best = rank;
 		}
 	}
 	return copy ? copy : survey_find_listed(survey, key, site, MATCH_SAME);
+}
+
+/*
+ * Compares a copy with its closest original, unless add_copies() does so. A destination can have
+ * several copies of one key, and the weakest copy determines what can be done with the key
+ * material.
+ */
+static void compare_extra_copy(
+    struct survey *survey, const struct material *material, const struct key_copy *copy)
+{
+	const struct key_copy *original = NULL;
+	unsigned best = 0;
+
+	for (size_t i = 0; i < material->count; i++) {
+		const struct key_copy *at = &material->copies[i];
+		const unsigned rank = rank_copy(survey, at, copy);
+
+		if (rank > best && at->is_original && !at->is_transport &&
+		    *survey_link(survey, at->site, copy->site)) {
+			original = at;
+			best = rank;
+		}
+	}
+	if (original && find_copy(survey, material, original, copy->site) != copy)
+		survey_compare_key(survey, original, copy);
 }
 
 static void add_copy(struct survey *survey, const struct key_copy *key, const struct key_copy *copy,
@@ -230,7 +260,7 @@ static void add_unmoved(struct survey *survey, const struct material *material,
 		       "doesn't contain enough data to confirm the match.";
 	else if (outcome == OUTCOME_DELETED && may_have_copy(survey, key, true))
 		note = "Another cluster might have a copy of this key.";
-	add_original(survey, key, outcome)->note = note;
+	add_original(survey, material, key, outcome)->note = note;
 	survey->movement->n_deleted_from_source += outcome == OUTCOME_LEFT && !key->is_present;
 	count_flow(survey->movement, &flow);
 }
@@ -266,6 +296,26 @@ static void add_imported_key(struct survey *survey, const struct key_copy *key)
 	count_flow(survey->movement, &flow);
 }
 
+/* Returns true if the key had to survive an in-place migration or its rollback. */
+static bool is_part_of_in_place(const struct survey *survey, const struct key_copy *key)
+{
+	const enum in_place in_place = site_of(survey, key)->in_place;
+
+	return in_place == IN_PLACE_DONE ? key->since <= survey->facts[key->site].migrated_at
+					 : in_place != IN_PLACE_NONE;
+}
+
+/* Returns true if a clone of the cluster was created during the rehearsal, even if it is gone now.
+ */
+static bool was_cloned(const struct survey *survey, size_t site)
+{
+	for (size_t i = 0; i < survey->movement->n_sites; i++) {
+		if (survey->facts[i].parent == site && survey->facts[i].created >= survey->began)
+			return true;
+	}
+	return false;
+}
+
 static void find_outcome_of_original(
     struct survey *survey, const struct material *material, const struct key_copy *key)
 {
@@ -274,7 +324,8 @@ static void find_outcome_of_original(
 
 	add_copies(survey, material, key);
 	if (survey->n_moved > before) {
-		add_original(survey, key, OUTCOME_MOVED)->n_copies = survey->n_moved - before;
+		add_original(survey, material, key, OUTCOME_MOVED)->n_copies =
+		    survey->n_moved - before;
 	} else if (exists_anywhere(survey, material, key)) {
 		if (site->is_source)
 			add_unmoved(survey, material, key,
@@ -282,7 +333,9 @@ static void find_outcome_of_original(
 		else if (was_imported(material, key))
 			add_imported_key(survey, key);
 	} else if (!site->is_kms) {
-		if (key->is_preexisting || site->is_source || site->in_place != IN_PLACE_NONE ||
+		survey->has_lost_copied_key |=
+		    key->is_preexisting && (key->was_exported || was_cloned(survey, key->site));
+		if (key->is_preexisting || site->is_source || is_part_of_in_place(survey, key) ||
 		    site->is_deleted)
 			add_unmoved(survey, material, key, OUTCOME_DELETED);
 		else
@@ -301,6 +354,8 @@ static void find_outcome(
 		survey->movement->n_temporary++;
 	else if (copy->is_original)
 		find_outcome_of_original(survey, material, copy);
+	else if (!site_of(survey, copy)->is_kms)
+		compare_extra_copy(survey, material, copy);
 }
 
 int survey_find_outcomes(struct survey *survey, struct error *err)

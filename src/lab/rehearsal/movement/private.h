@@ -34,9 +34,11 @@ struct site_facts {
 	unsigned char lineage[16];
 	/*
 	 * The security settings before the rehearsal ('first') and now ('last'). If the cluster has
-	 * no HSMs, 'last' comes from its latest backup.
+	 * no HSMs, 'last' comes from its latest backup. If the HSMs differ, these two fields have
+	 * the weakest value of each setting, and 'strictest' has the strictest current value.
 	 */
-	struct protections first, last;
+	struct protections first, last, strictest;
+	size_t n_hsms; /* Number of HSMs that were read. A backup counts as one. */
 	/* True if the cluster had HSMs or a backup before the rehearsal. */
 	bool is_preexisting;
 	bool has_contents;
@@ -66,6 +68,7 @@ struct occurrence {
 	struct key_trace trace;
 	size_t site, order;
 	int64_t at;
+	uint64_t varying; /* The bits of 'trace.flags' that currently differ between the HSMs. */
 };
 
 /* The history of one key in one cluster or KMS Region, combined from all of the key's events. */
@@ -89,6 +92,7 @@ struct key_copy {
 	/* True if the key is an original, not a copy created during the rehearsal. */
 	bool is_original;
 	bool is_transport;
+	uint64_t varying; /* The bits of 'last->flags' that currently differ between the HSMs. */
 };
 
 /*
@@ -104,6 +108,7 @@ struct material {
 struct survey {
 	struct estate *estate;
 	struct movement *movement;
+	const struct journal_report *journal;
 	struct twin_facts twins;
 	struct site_facts *facts; /* This array is parallel to movement->sites. */
 	/* Start time of the rehearsal, on the store_monotonic_now() clock. */
@@ -127,11 +132,15 @@ struct survey {
 	 * movement->keys.
 	 */
 	struct gone_key {
+		const struct material *material;
 		const struct key_copy *copy;
 		size_t key;
 		bool is_backed_up;
 	} * gone;
 	size_t n_gone;
+	/* True if a key from before the rehearsal was exported or cloned, and now exists nowhere.
+	 */
+	bool has_lost_copied_key;
 };
 
 /* Returns the value of a Boolean attribute in a recorded snapshot of a key. */
@@ -222,12 +231,26 @@ void survey_compare_key(
 void survey_compare_clusters(struct survey *survey);
 
 struct note_row;
+/* Returns true if the note records a request to migrate the cluster in place, or to roll it back.
+ */
+bool survey_is_type_change(const struct note_row *note, const char *cluster_id);
 /*
  * Finds the users, keys, and settings that were lost when an out-of-sync HSM was copied, and stores
  * them in movement->losses. Set the 'in_place' field of each cluster first.
  */
 MUST_CHECK int survey_find_losses(
     struct survey *survey, const struct note_row *notes, size_t count, struct error *err);
+
+struct journal_change;
+/* Returns true if the change has one of the opcodes, which are a mask of AUDIT_BIT() values. */
+bool survey_change_is_among(const struct journal_change *change, uint64_t opcodes);
+/*
+ * Returns true if the final state still has a loss, which means that an existing cluster is
+ * affected and no command has repaired the loss. 'since' is the journal's ID of the command that
+ * caused the loss, or 0 if the cluster was created with the loss.
+ */
+bool survey_loss_remains(
+    const struct survey *survey, size_t site, const struct lack *lack, int64_t since);
 
 /*
  * Determines how each cluster's migration can be rolled back, and which backups contain the

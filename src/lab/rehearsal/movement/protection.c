@@ -90,6 +90,7 @@ struct versions {
 	const struct key_trace *first, *last, *now;
 	/* The original key's attributes as collected from the real cluster, or NULL. */
 	const struct key_record *listed;
+	uint64_t varying; /* The attributes for which some HSM has another value than 'now'. */
 };
 
 static void describe_attributes(
@@ -98,8 +99,10 @@ static void describe_attributes(
 	for (size_t i = 0; i < ARRAY_LENGTH(weaker); i++) {
 		enum key_attribute attribute = weaker[i].attribute;
 		bool value = weaker[i].value;
+		const bool varies = (key->varying >> attribute) & 1U;
 
-		if (weaker[i].kind == kind && trace_flag(key->now, attribute) == value &&
+		if (weaker[i].kind == kind &&
+		    (trace_flag(key->now, attribute) == value || varies) &&
 		    (trace_flag(key->first, attribute) != value ||
 			trace_flag(key->last, attribute) != value))
 			bytes_append_format(out, "%s%s=%s%s", comma(out),
@@ -152,12 +155,15 @@ void survey_compare_key(
 	 * from an HSM that missed that change.
 	 */
 	const struct key_trace *last = key == copy && key->changed ? key->changed : key->last;
+	/* If a key was neither copied nor changed, its HSMs already differed before the rehearsal.
+	 */
+	const uint64_t varying = key != copy || key->changed ? copy->varying : 0;
 	/*
 	 * If the key was created during the rehearsal, ignore its initial attributes. A script may
 	 * create a key first and set its final attributes afterward.
 	 */
 	const struct versions versions = {
-	    key->is_preexisting ? key->first : last, last, copy->last, key->listed};
+	    key->is_preexisting ? key->first : last, last, copy->last, key->listed, varying};
 	bool is_in_kms = survey->movement->sites[copy->site].is_kms;
 	/*
 	 * KMS keys have no CloudHSM attributes or owners. For a key that was imported into KMS,
@@ -198,8 +204,8 @@ static void compare_users(
 
 /*
  * The security settings that a cluster is expected to have after a rehearsal. Each field is the
- * strictest value that was seen before or after the migration, either on this cluster or on a
- * cluster that its keys came from.
+ * strictest value that was seen on this cluster before the migration, or before or after the
+ * migration on a cluster that its keys came from.
  */
 struct baseline {
 	unsigned quorum[QUORUM_VALUES];
@@ -257,7 +263,8 @@ static void compare_cluster(struct survey *survey, size_t site)
 		if (i != site && !*survey_link(survey, i, site))
 			continue;
 		raise_baseline(&baseline, &survey->facts[i].first);
-		raise_baseline(&baseline, &survey->facts[i].last);
+		if (i != site)
+			raise_baseline(&baseline, &survey->facts[i].strictest);
 	}
 	survey->movement->pool.failed |=
 	    bytes_failed(&baseline.with_mfa) || bytes_failed(&baseline.registered);

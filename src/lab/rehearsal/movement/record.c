@@ -135,3 +135,60 @@ int survey_read_records(struct survey *survey, int64_t began, struct error *err)
 
 	return store_trace_each(survey->estate->store, read_record, &reading, err);
 }
+
+/* Inserts each twin that the initial state doesn't describe at the start of its list of clusters.
+ */
+static int insert_twins(void *context, int64_t at, const struct bytes *old, struct error *err)
+{
+	const size_t header_len = sizeof(uint64_t) + sizeof(uint32_t);
+	struct survey *survey = context;
+	struct bytes twins = BYTES_INIT, blob = BYTES_INIT;
+	struct bytes_reader reader;
+	uint32_t count;
+	int rc = 0;
+
+	if (old->len < header_len)
+		return error_raise(err, ERR_ESTATE_ALTERED, "a journal record");
+	bytes_reader_init(&reader, old->data, old->len);
+	bytes_append_u64(&blob, bytes_read_u64(&reader));
+	count = bytes_read_u32(&reader);
+	for (uint32_t i = 0; rc == 0 && i < count; i++)
+		rc = read_cluster(survey, &reader, err);
+	for (size_t i = 0; i < survey->movement->n_sites; i++) {
+		const struct site_facts *facts = &survey->facts[i];
+
+		if (facts->twin && facts->has_contents && !facts->is_preexisting) {
+			write_cluster(&survey->movement->sites[i], &facts->last, &twins);
+			count++;
+		}
+	}
+	bytes_append_u32(&blob, count);
+	bytes_append(&blob, twins.data, twins.len);
+	bytes_append(&blob, old->data + header_len, old->len - header_len);
+	if (rc == 0)
+		rc = bytes_failed(&twins)
+			 ? error_raise(err, ERR_MEMORY)
+			 : store_trace_replace_first(survey->estate->store, at, &blob, err);
+	bytes_done(&twins);
+	bytes_done(&blob);
+	return rc;
+}
+
+int movement_add_twins(struct estate *estate, struct error *err)
+{
+	struct movement movement;
+	bool is_on = false;
+	int rc = store_begin(estate->store, STORE_FLUSH, err);
+
+	if (rc != 0)
+		return rc;
+	rc = movement_init(&movement, estate, err);
+	if (rc == 0)
+		rc = store_trace_is_on(estate->store, &is_on, err);
+	if (rc == 0 && is_on)
+		rc = survey_estate(movement.survey, TRACE_HELD, err);
+	if (rc == 0 && is_on)
+		rc = store_trace_first(estate->store, insert_twins, movement.survey, err);
+	movement_done(&movement);
+	return estate_finish(estate, rc, err);
+}

@@ -16,7 +16,7 @@ static int64_t backup_expiration(
 {
 	if (backup->state == BACKUP_PENDING_DELETION)
 		return backup->deleted;
-	if (backup->never_expires || is_final)
+	if (backup->never_expires || backup->copied != 0 || is_final)
 		return 0;
 	return backup->created + (int64_t)cluster->retention_days * BACKUP_PERIOD;
 }
@@ -40,74 +40,148 @@ static int backup_has_key(
 	return rc;
 }
 
-/*
- * Searches one backup for the keys that were deleted from a cluster. Skips keys that were already
- * found in a newer backup.
- */
-static int search_backup(
-    struct survey *survey, size_t site, const struct backup_row *backup, struct error *err)
+/* The groups of backups, in the order in which the report prefers them. */
+enum backup_group { GROUP_OWN, GROUP_COPIES, GROUP_PENDING_DELETION };
+
+static enum backup_group group_of(const struct backup_row *backup)
 {
-	struct partition partition;
-	bool is_presumed = false;
-	int rc = partition_open(survey->estate->store, backup->partition, &partition, err);
+	if (backup->state == BACKUP_PENDING_DELETION)
+		return GROUP_PENDING_DELETION;
+	return backup->copied != 0 ? GROUP_COPIES : GROUP_OWN;
+}
 
-	if (rc == 0)
-		rc =
-		    estate_backup_is_presumed(survey->estate, backup->backup_id, &is_presumed, err);
-	for (size_t i = 0; rc == 0 && i < survey->n_gone; i++) {
-		struct gone_key *gone = &survey->gone[i];
+/* A search for the keys that were deleted from cluster 'site' in the backups of cluster 'owner'. */
+struct search {
+	struct survey *survey;
+	size_t site, owner;
+	enum backup_group group;
+};
 
-		if (gone->copy->site != site || gone->is_backed_up)
-			continue;
-		rc = backup_has_key(&partition, gone->copy->last, &gone->is_backed_up, err);
-		if (rc != 0 || !gone->is_backed_up)
-			continue;
-		survey->movement->sites[site].rollback.n_in_backups++;
-		survey->movement->sites[site].rollback.presumes_contents |= is_presumed;
-		survey->movement->keys[gone->key].is_backup_presumed = is_presumed;
-		memcpy(survey->movement->keys[gone->key].backup_id, backup->backup_id,
-		    sizeof(backup->backup_id));
+/*
+ * Another cluster's backup can't undo a migration, so it matters only for a key that exists
+ * nowhere. In such a backup, the key can have the reference of one of its copies.
+ */
+static int find_gone_key(const struct search *search, const struct partition *backup,
+    struct gone_key *gone, struct error *err)
+{
+	const bool is_own = search->owner == search->site;
+	int rc;
+
+	if (!is_own && search->survey->movement->keys[gone->key].outcome != OUTCOME_DELETED)
+		return 0;
+	rc = backup_has_key(backup, gone->copy->last, &gone->is_backed_up, err);
+	for (size_t i = 0; rc == 0 && !is_own && !gone->is_backed_up && i < gone->material->count;
+	     i++) {
+		const struct key_copy *copy = &gone->material->copies[i];
+
+		if (copy->site == search->owner &&
+		    survey_is_copy(search->survey, gone->copy, copy) &&
+		    survey_is_confirmed_copy(gone->copy, copy))
+			rc = backup_has_key(backup, copy->last, &gone->is_backed_up, err);
 	}
 	return rc;
 }
 
-static int search_backups(
-    struct survey *survey, size_t site, const struct cluster_row *cluster, struct error *err)
+static void count_backup(const struct search *search, const struct movement_backup *backup)
 {
-	struct rollback *rollback = &survey->movement->sites[site].rollback;
-	struct store *store = survey->estate->store;
+	struct rollback *rollback = &search->survey->movement->sites[search->site].rollback;
+
+	rollback->n_backups++;
+	if (rollback->backup.until != 0 &&
+	    (backup->until == 0 || backup->until >= rollback->backup.until))
+		return;
+	rollback->backup = *backup;
+	rollback->presumes_retention =
+	    backup->until != 0 &&
+	    !twin_record_shows(search->survey->facts[search->owner].twin, SHOWN_RETENTION);
+}
+
+/* Searches one backup for the deleted keys that haven't been found yet. */
+static int search_backup(
+    const struct search *search, const struct backup_row *row, int64_t until, struct error *err)
+{
+	struct survey *survey = search->survey;
+	struct rollback *rollback = &survey->movement->sites[search->site].rollback;
+	struct movement_backup backup = {.is_copy = row->copied != 0,
+	    .is_pending_deletion = row->state == BACKUP_PENDING_DELETION,
+	    .until = store_shown(survey->estate->store, until)};
+	const size_t before = rollback->n_in_backups;
+	struct partition partition;
+	bool is_presumed = false;
+	int rc = partition_open(survey->estate->store, row->partition, &partition, err);
+
+	memcpy(backup.id, row->backup_id, sizeof(backup.id));
+	memcpy(backup.region, row->region, sizeof(backup.region));
+	if (rc == 0)
+		rc = estate_backup_is_presumed(survey->estate, row->backup_id, &is_presumed, err);
+	for (size_t i = 0; rc == 0 && i < survey->n_gone; i++) {
+		struct gone_key *gone = &survey->gone[i];
+
+		if (gone->copy->site != search->site || gone->is_backed_up)
+			continue;
+		rc = find_gone_key(search, &partition, gone, err);
+		if (rc != 0 || !gone->is_backed_up)
+			continue;
+		rollback->n_in_backups++;
+		rollback->presumes_contents |= is_presumed;
+		survey->movement->keys[gone->key].is_backup_presumed = is_presumed;
+		survey->movement->keys[gone->key].backup = backup;
+	}
+	if (rollback->n_in_backups > before)
+		count_backup(search, &backup);
+	return rc;
+}
+
+/* Searches one group of a cluster's backups, from the newest to the oldest. */
+static int search_group(const struct search *search, struct error *err)
+{
+	const struct movement_site *sites = search->survey->movement->sites;
+	const struct rollback *rollback = &sites[search->site].rollback;
+	struct store *store = search->survey->estate->store;
 	/*
 	 * AWS never expires a cluster's last backup. Rely on that only if the cluster was deleted,
 	 * because an active cluster keeps creating newer backups.
 	 */
-	bool is_final = survey->movement->sites[site].is_deleted;
+	bool is_final = sites[search->owner].is_deleted, found = false;
+	struct cluster_row cluster;
 	struct backup_row *rows = NULL;
 	int64_t searched = 0;
 	size_t count = 0;
-	int rc = store_backup_list_of(store, cluster->cluster_id, &rows, &count, err);
+	int rc = 0;
 
+	if (rollback->n_in_backups < rollback->n_gone)
+		rc = store_cluster_get(store, sites[search->owner].id, &cluster, &found, err);
+	if (rc != 0 || !found)
+		return rc;
+	rc = store_backup_list_with_copies(store, cluster.cluster_id, &rows, &count, err);
 	while (rc == 0 && count > 0 && rollback->n_in_backups < rollback->n_gone) {
 		const struct backup_row *backup = &rows[--count];
-		int64_t end = store_shown(store, backup_expiration(cluster, backup, is_final));
-		size_t before = rollback->n_in_backups;
 
-		if (backup->partition == 0)
+		if (backup->partition == 0 || backup->partition == searched ||
+		    group_of(backup) != search->group)
 			continue;
-		is_final = is_final && backup->state == BACKUP_PENDING_DELETION;
-		if (backup->partition != searched)
-			rc = search_backup(survey, site, backup, err);
+		rc = search_backup(
+		    search, backup, backup_expiration(&cluster, backup, is_final), err);
 		searched = backup->partition;
-		rollback->n_backups += rollback->n_in_backups > before;
-		if (rollback->n_in_backups > before &&
-		    (rollback->backup_until == 0 || (end != 0 && end < rollback->backup_until))) {
-			memcpy(rollback->backup_id, backup->backup_id, sizeof(rollback->backup_id));
-			rollback->backup_until = end;
-			rollback->presumes_retention =
-			    end != 0 &&
-			    !twin_record_shows(survey->facts[site].twin, SHOWN_RETENTION);
-		}
+		is_final = false;
 	}
 	free(rows);
+	cluster_row_done(&cluster);
+	return rc;
+}
+
+/* Searches all backups for a cluster's deleted keys. Each group starts with that cluster's backups.
+ */
+static int search_backups(struct survey *survey, size_t site, struct error *err)
+{
+	const size_t n_sites = survey->movement->n_sites;
+	int rc = 0;
+
+	for (enum backup_group group = GROUP_OWN; group <= GROUP_PENDING_DELETION; group++) {
+		for (size_t i = 0; rc == 0 && i < n_sites; i++)
+			rc = search_group(
+			    &(struct search){survey, site, (site + i) % n_sites, group}, err);
+	}
 	return rc;
 }
 
@@ -137,7 +211,7 @@ static int find_site_rollback(struct survey *survey, size_t index, struct error 
 	if (site->in_place == IN_PLACE_DONE || site->in_place == IN_PLACE_RUNNING)
 		rc = find_in_place_rollback(survey->estate->store, &cluster, &site->rollback, err);
 	if (rc == 0)
-		rc = search_backups(survey, index, &cluster, err);
+		rc = search_backups(survey, index, err);
 	cluster_row_done(&cluster);
 	return rc;
 }

@@ -12,14 +12,9 @@
 
 static bool needs_signature(const struct journal_change *change)
 {
-	static const int opcodes[] = {
-	    AUDIT_APPROVE_TOKEN, AUDIT_REGISTER_PUBLIC_KEY, AUDIT_REGISTER_MFA};
-
-	for (size_t i = 0; i < ARRAY_LENGTH(opcodes); i++) {
-		if (strcmp(change->what, audit_opcode_change(opcodes[i])) == 0)
-			return true;
-	}
-	return false;
+	return survey_change_is_among(change, AUDIT_BIT(AUDIT_APPROVE_TOKEN) |
+						  AUDIT_BIT(AUDIT_REGISTER_PUBLIC_KEY) |
+						  AUDIT_BIT(AUDIT_REGISTER_MFA));
 }
 
 static bool has_signed_change(

@@ -120,31 +120,77 @@ static int open_contents(
 					      : open_last_backup(store, cluster_id, contents, err);
 }
 
+/* Selects which HSM's value of a setting is read, if the HSMs differ. */
+enum extreme { WEAKEST, STRICTEST };
+
+static unsigned choose(enum extreme extreme, unsigned a, unsigned b)
+{
+	return (a < b) == (extreme == WEAKEST) ? a : b;
+}
+
+static void read_policies(
+    const struct partitions *contents, enum extreme extreme, struct protections *protections)
+{
+	memcpy(protections->quorum, contents->hsms->row.quorum, sizeof(protections->quorum));
+	protections->enforces_mtls = contents->hsms->row.mtls_level == MTLS_CLUSTER;
+	for (size_t i = 1; i < contents->count; i++) {
+		const struct partition_row *hsm = &contents->hsms[i].row;
+
+		for (size_t j = 0; j < QUORUM_VALUES; j++)
+			protections->quorum[j] =
+			    choose(extreme, protections->quorum[j], hsm->quorum[j]);
+		protections->enforces_mtls =
+		    choose(extreme, protections->enforces_mtls, hsm->mtls_level == MTLS_CLUSTER);
+	}
+}
+
+/* Combines the MFA and quorum settings of 'user' with those on each HSM that has the user. */
+static int read_registrations(const struct partitions *contents, enum extreme extreme,
+    struct user_row *user, struct error *err)
+{
+	struct user_row row;
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < contents->count; i++) {
+		const struct partition *hsm = &contents->hsms[i];
+		bool found = false;
+
+		rc = store_user_get(hsm->store, hsm->row.id, user->name, &row, &found, err);
+		if (rc == 0 && found) {
+			user->mfa = choose(extreme, user->mfa, row.mfa);
+			user->quorum = choose(extreme, user->quorum, row.quorum);
+		}
+	}
+	secret_wipe(&row, sizeof(row));
+	return rc;
+}
+
 static int read_protections(struct pool *pool, const struct partitions *contents,
-    struct protections *protections, struct error *err)
+    enum extreme extreme, struct protections *protections, struct error *err)
 {
 	struct bytes users = BYTES_INIT, with_mfa = BYTES_INIT, registered = BYTES_INIT;
 	struct bytes signing_keys = BYTES_INIT;
 	struct merged_users merged = {NULL, 0};
 	int rc = merged_users_list(contents->hsms, contents->count, &merged, err);
 
-	memcpy(protections->quorum, contents->hsms->row.quorum, sizeof(protections->quorum));
-	protections->enforces_mtls = contents->hsms->row.mtls_level == MTLS_CLUSTER;
+	read_policies(contents, extreme, protections);
 	bytes_append_char(&users, ' ');
 	bytes_append_char(&with_mfa, ' ');
 	bytes_append_char(&registered, ' ');
 	for (size_t i = 0; rc == 0 && i < merged.count; i++) {
-		const struct user_row *user = &merged.users[i].row;
+		struct user_row *user = &merged.users[i].row;
 
+		if (user->mfa || user->quorum) {
+			bytes_append_hex(&signing_keys, user->public_key, user->public_key_len);
+			bytes_append_char(&signing_keys, ' ');
+		}
+		if (merged.users[i].registration_differs)
+			rc = read_registrations(contents, extreme, user, err);
 		bytes_append_format(&users, "%s ", user->name);
 		if (user->mfa)
 			bytes_append_format(&with_mfa, "%s ", user->name);
 		if (user->quorum)
 			bytes_append_format(&registered, "%s ", user->name);
-		if (user->mfa || user->quorum) {
-			bytes_append_hex(&signing_keys, user->public_key, user->public_key_len);
-			bytes_append_char(&signing_keys, ' ');
-		}
 	}
 	merged_users_done(&merged);
 	protections->users = pool_take(pool, &users);
@@ -152,6 +198,38 @@ static int read_protections(struct pool *pool, const struct partitions *contents
 	protections->registered = pool_take(pool, &registered);
 	protections->signing_keys = pool_take(pool, &signing_keys);
 	return rc == 0 ? pool_check(pool, err) : rc;
+}
+
+static int read_settings(struct pool *pool, const struct partitions *contents,
+    struct site_facts *facts, struct error *err)
+{
+	int rc = read_protections(pool, contents, WEAKEST, &facts->last, err);
+
+	if (rc == 0)
+		rc = read_protections(pool, contents, STRICTEST, &facts->strictest, err);
+	if (facts->inherits_mtls)
+		facts->last.enforces_mtls = facts->strictest.enforces_mtls = true;
+	facts->n_hsms = contents->count;
+	return rc;
+}
+
+/* Adds to 'varying' the Boolean attributes in which the HSM's copy of a key differs from 'view'. */
+static int find_varying(
+    const struct partition *hsm, const struct key_view *view, uint64_t *varying, struct error *err)
+{
+	struct key_object key;
+	struct key_row row;
+	bool found = false;
+	int rc = store_key_get(hsm->store, hsm->row.id, view->reference, &row, &found, err);
+
+	if (rc != 0 || !found)
+		return rc;
+	rc = partition_inspect_key(hsm, view->reference, &key, err);
+	if (rc != 0)
+		return rc;
+	*varying |= key.view.flags ^ view->flags;
+	key_object_done(&key);
+	return 0;
 }
 
 static int add_keys(struct survey *survey, const char *cluster_id,
@@ -168,6 +246,9 @@ static int add_keys(struct survey *survey, const char *cluster_id,
 		if (rc != 0)
 			break;
 		rc = add_key(survey, cluster_id, event, &key, err);
+		for (size_t j = 0; rc == 0 && merged.keys[i].differs && j < contents->count; j++)
+			rc = find_varying(&contents->hsms[j], &key.view,
+			    &survey->occurrences[survey->n_occurrences - 1].varying, err);
 		key_object_done(&key);
 	}
 	free(merged.keys);
@@ -195,6 +276,9 @@ static int describe(struct survey *survey, const struct cluster_row *row, struct
 	struct site_facts *facts = &survey->facts[survey->movement->n_sites - 1];
 	int rc = find_parent(survey, row, &facts->parent, err);
 
+	/* An edited inventory can name one of the cluster's own backups as its source. */
+	if (facts->parent == survey->movement->n_sites - 1)
+		facts->parent = NO_SITE;
 	site->type = site->first_type = row->type;
 	site->mode = row->mode;
 	site->is_deleted =
@@ -218,10 +302,7 @@ static int add_cluster(
 	if (rc == 0)
 		rc = open_contents(survey->estate->store, row->cluster_id, &contents, err);
 	if (rc == 0 && contents.count > 0)
-		rc = read_protections(
-		    &survey->movement->pool, &contents, &survey->facts[site].last, err);
-	if (rc == 0 && survey->facts[site].inherits_mtls)
-		survey->facts[site].last.enforces_mtls = true;
+		rc = read_settings(&survey->movement->pool, &contents, &survey->facts[site], err);
 	if (rc == 0 && contents.count > 0 && !survey->movement->sites[site].is_deleted) {
 		survey->facts[site].has_contents = true;
 		rc = add_keys(survey, row->cluster_id, &contents, event, err);

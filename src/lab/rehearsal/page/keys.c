@@ -240,12 +240,15 @@ static void say_notes(struct page *page, const struct movement_key *key)
 	page_say(page, "%s", key->note);
 	if (key->outcome == OUTCOME_DELETED && key->note[0] != '\0')
 		page_say(page, " ");
-	if (key->outcome == OUTCOME_DELETED && key->backup_id[0] == '\0')
+	if (key->outcome == OUTCOME_DELETED && key->backup.id[0] == '\0') {
 		page_say(page, "No backup contains the key.");
-	else if (key->outcome == OUTCOME_DELETED && key->is_backup_presumed)
-		page_say(page, "Backup %s might still contain the key.", key->backup_id);
-	else if (key->outcome == OUTCOME_DELETED)
-		page_say(page, "Backup %s still contains the key.", key->backup_id);
+	} else if (key->outcome == OUTCOME_DELETED) {
+		page_say(page,
+		    key->is_backup_presumed ? "Backup %s might still contain the key."
+					    : "Backup %s still contains the key.",
+		    key->backup.id);
+		rehearsal_say_backup_state(page, key->site, &key->backup);
+	}
 	for (size_t i = 0; i < key->n_copies; i++) {
 		page_say(page, "%s %s as ", i > 0 ? "; in" : "Now in", key->copies[i].site->id);
 		if (key->copies[i].kms_key_id)

@@ -1,12 +1,29 @@
 /* Writes the part of the report that explains how to roll back each source cluster, and by when. */
 #include "lab/rehearsal/private.h"
 
+#include <string.h>
+
 /* The maximum number of clusters whose rollback is described on the first page. */
 #define ROLLBACKS_MAX 2
+
+void rehearsal_say_backup_state(
+    struct page *page, const struct movement_site *site, const struct movement_backup *backup)
+{
+	char deadline[TIME_TEXT_SIZE];
+
+	if (strcmp(backup->region, site->region) != 0)
+		page_say(page, " The backup is in Region %s.", backup->region);
+	if (backup->is_pending_deletion)
+		page_say(page,
+		    " The backup is pending deletion, so you must first recover it with "
+		    "restore-backup before %s.",
+		    rehearsal_format_time(backup->until, deadline));
+}
 
 static void say_backups(struct page *page, const struct movement_site *site)
 {
 	const struct rollback *rollback = &site->rollback;
+	const struct movement_backup *backup = &rollback->backup;
 	size_t lost = rollback->n_gone - rollback->n_in_backups;
 	char expiration[TIME_TEXT_SIZE];
 
@@ -19,16 +36,19 @@ static void say_backups(struct page *page, const struct movement_site *site)
 		page_say(page, " No backup contains the deleted %s.", plural(lost, "key", "keys"));
 		return;
 	}
-	if (rollback->backup_until != 0) {
+	if (backup->is_pending_deletion || backup->is_copy) {
+		page_say(page, " To roll back, create a cluster from the backup %s.", backup->id);
+	} else if (backup->until != 0) {
 		page_say(page,
 		    " To roll back, create a cluster from the backup %s before it expires at %s.",
-		    rollback->backup_id, rehearsal_format_time(rollback->backup_until, expiration));
+		    backup->id, rehearsal_format_time(backup->until, expiration));
 	} else {
 		page_say(page,
 		    " To roll back, create a cluster from the backup %s, which is kept until you "
 		    "delete it.",
-		    rollback->backup_id);
+		    backup->id);
 	}
+	rehearsal_say_backup_state(page, site, backup);
 	if (rollback->presumes_contents)
 		page_say(page, " The inventory doesn't show which keys are in the backup on AWS.");
 	if (rollback->presumes_retention)
