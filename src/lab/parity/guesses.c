@@ -37,7 +37,7 @@ struct guess {
 
 /*
  * For each guess, lists the parts of a command's output that would differ if the guess were wrong.
- * Success or failure is always compared, so it isn't listed.
+ * Success or failure is compared too, unless the guess has 'is_about_output'.
  */
 static const struct guess_scope {
 	const char *paths[4]; /* fnmatch() patterns for the affected JSON fields. */
@@ -52,25 +52,32 @@ static const struct guess_scope {
 	 * guess, but can't confirm it.
 	 */
 	bool is_partly_tested;
+	/* True if the guess describes a successful command's output, so a rejection is no evidence.
+	 */
+	bool is_about_output;
 } scopes[GUESS_COUNT + LENIENCY_COUNT] = {
     [GUESS_EXPIRED_TOKEN] = {.wording = true},
     [GUESS_UNKNOWN_TOKEN] = {.wording = true},
     [GUESS_NO_KEY_MATCHES] = {.wording = true},
-    [GUESS_WRAP_PATH] = {{"data*"}},
-    [GUESS_WRAP_RSA_FIELDS] = {{"data*"}},
+    [GUESS_WRAP_PATH] = {{"data*"}, .is_about_output = true},
+    [GUESS_WRAP_RSA_FIELDS] = {{"data*"}, .is_about_output = true},
     [GUESS_PAGE_BEYOND_LAST] = {{"data*"}},
     [GUESS_ADMIN_KEY_LIST] = {{"data.matched_keys*"}},
     [GUESS_TOKEN_LIST_NUMBERS] = {{"*.minimum-token-count*", "*.approvals-required*",
-	"*.number-of-approvals*", "*.token-timeout-seconds*"}},
-    [GUESS_MINIMUM_TOKEN_COUNT] = {{"*.minimum-token-count*"}},
+				      "*.number-of-approvals*", "*.token-timeout-seconds*"},
+	.is_about_output = true},
+    [GUESS_MINIMUM_TOKEN_COUNT] = {{"*.minimum-token-count*"}, .is_about_output = true},
     [GUESS_PRIME256V1] = {{"*.curve"}},
-    [GUESS_ED25519_ATTRIBUTES] = {{"*.key-type", "*.ec-point", "*.key-length-bytes"}},
-    [GUESS_HSM2M_MODEL] = {{"*.model", "*.hardware-*", "*.firmware-*"}},
-    [GUESS_REFERENCE_PEM] = {.file = true},
-    [GUESS_TOKEN_SERVICE_NAMES] = {.file = true},
+    [GUESS_ED25519_ATTRIBUTES] = {{"*.key-type", "*.ec-point", "*.key-length-bytes"},
+	.is_about_output = true},
+    [GUESS_HSM2M_MODEL] = {{"*.model", "*.hardware-*", "*.firmware-*"}, .is_about_output = true},
+    [GUESS_REFERENCE_PEM] = {.file = true, .is_about_output = true},
+    [GUESS_TOKEN_SERVICE_NAMES] = {.file = true, .is_about_output = true},
     [GUESS_MFA_BEFORE_PASSWORD] = {.steps = {"second-factor-missing", "second-factor-lock"},
 	.file = true},
-    [GUESS_LIST_ORDER] = {.steps = {"user-order", "key-order"}, .file = true},
+    [GUESS_LIST_ORDER] = {.steps = {"user-order", "key-order"},
+	.file = true,
+	.is_about_output = true},
     [GUESS_DUPLICATE_KEY_ID] = {.steps = {"same-id", "same-id-pair"}},
     [GUESS_KEY_LIMITS] = {.steps = {"longest-id", "label-characters", "widest-exponent"},
 	.is_partly_tested = true},
@@ -142,19 +149,20 @@ static enum guess_result judge(const struct step *step, const struct guess *gues
 	 */
 	const bool is_explained =
 	    guess->id < GUESS_COUNT && step->guesses && strstr(step->guesses, GUESS_LENIENCY_MARK);
-	const bool has_files = json_string(json_member(step->records[LOCAL], "file")) &&
-			       json_string(json_member(step->records[RECORDED], "file"));
+	const bool has_local_file = json_string(json_member(step->records[LOCAL], "file"));
+	const bool has_recorded_file = json_string(json_member(step->records[RECORDED], "file"));
 
-	if (step->verdict == NOT_COMPARED)
-		return UNTESTED;
+	if (step->verdict == NOT_COMPARED ||
+	    (scope->is_about_output && (step->verdict == LENIENT || step->verdict == TOO_STRICT)))
+		return OPEN;
 	if (guess->id == GUESS_CLI_EXIT_STATUS)
 		return step->responses[LOCAL].status == step->responses[RECORDED].status ? CONFIRMED
 											 : REFUTED;
 	if ((step->verdict == LENIENT && !is_explained) || step->verdict == TOO_STRICT ||
 	    differs_in(step, scope))
 		return REFUTED;
-	if (scope->file && !has_files)
-		return UNTESTED;
+	if (scope->file && !(has_local_file && has_recorded_file))
+		return has_local_file ? OPEN : UNTESTED;
 	return step->verdict == SAME && !scope->is_partly_tested ? CONFIRMED : OPEN;
 }
 
@@ -291,6 +299,17 @@ static void write_line(
 	bytes_done(&line);
 }
 
+/* Returns the number of steps that 'scopes' names for the guess, at all levels of the probe. */
+static size_t count_named_steps(const struct guess *guess)
+{
+	size_t count = 0;
+
+	while (
+	    guess->id >= 0 && count < ARRAY_LENGTH(scopes->steps) && scopes[guess->id].steps[count])
+		count++;
+	return count;
+}
+
 /*
  * Writes whether the real cluster confirmed or refuted one guess. Writes nothing if no step tests
  * the guess.
@@ -299,7 +318,7 @@ static void write_guess(
     struct json_writer *out, const struct parity_comparison *comparison, const struct guess *guess)
 {
 	enum guess_result result = UNTESTED;
-	size_t i = 0;
+	size_t i = 0, n_steps = 0;
 
 	while (i < comparison->n_steps && !depends_on_guess(&comparison->steps[i], guess))
 		i++;
@@ -316,10 +335,13 @@ static void write_guess(
 		if (!depends_on_guess(step, guess))
 			continue;
 		json_write_text(out, NULL, step->name);
+		n_steps++;
 		if (judge(step, guess) > result)
 			result = judge(step, guess);
 	}
 	json_write_end(out);
+	if (result == CONFIRMED && n_steps < count_named_steps(guess))
+		result = OPEN;
 	json_write_text(out, "result", results[result]);
 	if (guess->id < 0)
 		write_line(out, comparison, guess->error);

@@ -94,6 +94,14 @@ class ParityTest(LabTest):
         self.assertIn("SESSION_ANSWERS", guesses(report, "confirmed"))
         self.assertEqual("CREDENTIALS" in guesses(report, "confirmed"), probing.is_judged("text", "CREDENTIALS"))
 
+    def test_guess_is_judged_only_by_steps_that_tested_it(self):
+        self.recording.header["simulated"] = False
+        self.recording.refuse("hsm-info", "Rejected")
+        del self.recording.steps["session"]
+        # LIST_ORDER also has a step at level 2, which this recording doesn't include.
+        self.assertLessEqual({"HSM2M_MODEL", "SESSION_PROMPTS", "LIST_ORDER"},
+                             set(guesses(parity(self.estate, self.recording).data, "open")))
+
     def test_admin_mfa_quorum_and_lock_state_are_not_compared(self):
         def differences(change):
             recording = Recording(self.text)
