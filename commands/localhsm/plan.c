@@ -238,6 +238,9 @@ static void advise_rehearsal(
 
 	bytes_append_format(
 	    &script, "%s%s/" RUNBOOK_SCRIPT, *directory == '-' ? "./" : "", directory);
+	/* 'localhsm report' needs the journal, which 'localhsm twin' turns on by itself. */
+	if (!plan->is_from_lists)
+		bytes_append_text(&hint, "\n  localhsm set journal on");
 	bytes_append_text(&hint, "\n  localhsm run -- bash ");
 	quoted_append_word(&hint, bytes_text(&script));
 	bytes_append_text(&hint, " --rehearsal --credentials FILE");

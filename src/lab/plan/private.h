@@ -101,6 +101,7 @@ struct planner {
 	bool could_be_in_place;
 	/* True if the plan's advice relies on the guess that FIPS clusters reject 3DES keys. */
 	bool assumes_des3_rejection;
+	bool has_alternative; /* True if the plan describes another way to migrate more keys. */
 	/* True if the plan relies on the guess that an hsm1.medium clone rejects a key. */
 	bool assumes_hsm1_rejection;
 

@@ -155,6 +155,7 @@ class Routes(PlanCase):
             plan = self.plan(estate, "--to", "cluster", *words)
             self.assertEqual(plan["destination"]["kind"], "new-cluster")
             self.assertIn(f"migrate {gained} if you run two", said(plan, "split"))
+            self.assertRegex(said(plan, "cut-over"), '"sealed".*Either follow this plan\'s advice for migrating more')
             self.assertIn("reject 3DES keys", said(plan, "guesses"))
             self.assertEqual("from FIPS to NON_FIPS" in said(plan, "lost"), words[1] == "NON_FIPS")
 
@@ -482,7 +483,9 @@ class Output(PlanCase):
         self.assertEqual(plan["verdict"]["summary"],
                          "1 of 4 keys can be migrated. 1 key can't be migrated. You excluded 2 keys. "
                          "After the migration, 3 keys will exist only on the source.")
-        self.assertRegex(said(plan, "cut-over"), r'Replace the key "sealed".*you excluded[^.]*"guarded"[^.]*"signer"')
+        self.assertRegex(said(plan, "cut-over"),
+                         r'The key "sealed".*migrating more keys.*you excluded[^.]*"guarded"[^.]*"signer"')
+        self.assertIn('Replace the key "sealed"', said(self.plan(estate, "--to", "kms"), "cut-over"))
         for options, tone, text in ((["--unrelated", "--leave-key", "sealed"], "warning", "only on the source"),
                                     (["--filter", "attr.label=typo"], "bad", "filter doesn't match any key"),
                                     (["--filter", "attr.label=aes"], "good", "4 of 4 keys can be migrated")):

@@ -63,10 +63,12 @@ int plan_step_wrappable(struct candidate *candidate, struct error *err)
 		return rc;
 	if (rc == ERR_KEY_NOT_EXTRACTABLE)
 		return DECIDE(candidate, ROUTE_ROTATE, NULL,
-		    "The key is not extractable, so it can't be exported to this destination. You "
-		    "must replace it with a new key.");
+		    "The key is not extractable, so it can't be exported to this destination. To "
+		    "use this destination, replace the key with a new one.");
 	return DECIDE(candidate, ROUTE_ROTATE, NULL,
-	    "The source can't wrap the key: %s. You must replace it with a new key.", refusal.text);
+	    "The source can't wrap the key: %s. To use this destination, replace the key with a "
+	    "new one.",
+	    refusal.text);
 }
 
 int plan_check_capacity(

@@ -39,8 +39,8 @@ static int step_exportable(struct candidate *candidate, struct error *err)
 	if (type == KEY_RSA || type == KEY_EC)
 		return 0;
 	return DECIDE(candidate, ROUTE_ROTATE, NULL,
-	    "The 'key import pem' command doesn't accept %s public keys. You must replace the key "
-	    "pair.",
+	    "The 'key import pem' command doesn't accept %s public keys. To use this destination, "
+	    "replace the key pair.",
 	    key_type_name(type));
 }
 
@@ -65,7 +65,8 @@ static int step_destination_accepts(struct candidate *candidate, struct error *e
 		return DECIDE(candidate, ROUTE_STAYS, guess_text(GUESS_DES3_IN_FIPS),
 		    "The destination doesn't accept 3DES keys: %s.", refusal.text);
 	return DECIDE(candidate, ROUTE_ROTATE, NULL,
-	    "The destination rejects the key: %s. You must replace it with a new key.",
+	    "The destination rejects the key: %s. To use this destination, replace the key with a "
+	    "new one.",
 	    refusal.text);
 }
 

@@ -22,7 +22,19 @@ static void note_source_only_keys(struct planner *planner)
 	const struct plan *plan = planner->plan;
 	struct name_list keys = name_source_only_keys(plan, OUTCOME_IMPOSSIBLE);
 
-	if (keys.count > 0)
+	if (keys.count > 0 && planner->has_alternative)
+		plan_note(planner, NOTE_CUTOVER,
+		    BY_COUNT(keys.count,
+			"The key %s can't be migrated to this destination, and exists only on the "
+			"source. Either follow this plan's advice for migrating more keys, or "
+			"replace the key. Don't delete the source cluster while you still need "
+			"this key.",
+			"The following keys can't be migrated to this destination, and exist only "
+			"on the source: %s. Either follow this plan's advice for migrating more "
+			"keys, or replace these keys. Don't delete the source cluster while you "
+			"still need any of them."),
+		    name_list_text(planner, &keys));
+	else if (keys.count > 0)
 		plan_note(planner, NOTE_CUTOVER,
 		    BY_COUNT(keys.count,
 			"Replace the key %s, which can't be migrated and exists only on the "

@@ -245,6 +245,7 @@ static void advise_clone(struct planner *planner, size_t gained)
 		  "always has the same cluster mode as its source, so the clone will be in %s "
 		  "mode.",
 	    cluster_mode_name(plan->source.mode));
+	planner->has_alternative = true;
 }
 
 /*
@@ -272,6 +273,7 @@ static void note_alternative(struct planner *planner)
 	    "clone the source to migrate the remaining keys.",
 	    COUNTED(left - tally->omitted_by_clone, "key"));
 	planner->assumes_des3_rejection = true;
+	planner->has_alternative = true;
 }
 
 static void note_downtime(struct planner *planner)
