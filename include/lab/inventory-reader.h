@@ -168,6 +168,18 @@ struct listed_backup {
 	bool never_expires;
 	bool is_copy;                /* True if the backup was copied from another Region. */
 	char region[REGION_MAX + 1]; /* The backup's Region, or "" if unknown. */
+	/* The origin of a copy, and the time when it was copied. Only an inventory sets these
+	 * fields. */
+	char source_region[REGION_MAX + 1], source_backup[RESOURCE_ID_MAX + 1];
+	int64_t copied;
+	struct tag *tags;
+	size_t n_tags;
+};
+
+struct listed_anchor {
+	const char *certificate; /* The CA certificate in PEM format. */
+	unsigned reference;   /* The certificate reference, which is unique within the cluster. */
+	bool is_inconsistent; /* True if the trust anchor is missing from some HSMs. */
 };
 
 struct listed_cluster {
@@ -207,7 +219,7 @@ struct listed_cluster {
 	bool skips_backups;
 	/* Number of approvals that each service requires, or QUORUM_OFF. */
 	unsigned quorum[QUORUM_VALUES];
-	const char **anchors; /* Trust anchors for mutual TLS, in PEM format. */
+	struct listed_anchor *anchors; /* The trust anchors for mutual TLS. */
 	size_t n_anchors;
 	enum mtls_level mtls_level;
 	bool has_mtls_level;

@@ -78,8 +78,10 @@ int partition_fill_key(struct partition *partition, struct key_object *key, stru
 	if (!rc)
 		rc =
 		    partition_check_people(partition, key, ERR_USER_UNKNOWN, ERR_USER_UNKNOWN, err);
+	/* An existing key can have too few users for its quorum, if one of its users was deleted.
+	 */
 	if (!rc)
-		rc = partition_check_quorum_values(key, err);
+		rc = partition_check_quorum_range(&key->view, QUORUM_MAX, err);
 	if (!rc)
 		rc = partition_check_room(partition, NULL, &one, err);
 	if (!rc)

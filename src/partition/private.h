@@ -182,6 +182,9 @@ MUST_CHECK int partition_token_key_save(
  * ERR_QUORUM_VALUE.
  */
 MUST_CHECK int partition_check_quorum_values(const struct key_object *key, struct error *err);
+/* Like partition_check_quorum_values(), but assumes that the key has this many users. */
+MUST_CHECK int partition_check_quorum_range(
+    const struct key_view *view, size_t users, struct error *err);
 
 /* The policy and the limits for a key as it is. ERR_POLICY, ERR_KEY_SIZE, ERR_PUBLIC_EXPONENT. */
 MUST_CHECK int partition_check_key(

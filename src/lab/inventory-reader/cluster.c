@@ -143,6 +143,10 @@ static void parse_hsm(
 	copy_member(saved, cluster, object, "AvailabilityZone", hsm->zone, sizeof(hsm->zone));
 	copy_member(saved, cluster, object, "EniId", hsm->eni_id, sizeof(hsm->eni_id));
 	copy_member(saved, cluster, object, "EniIp", hsm->ip, sizeof(hsm->ip));
+	if (json_text(object, "EniIpV6")[0] != '\0')
+		reader_note(saved, cluster, id,
+		    "localhsm chooses the simulated HSM's IPv6 address, which can differ from the "
+		    "real HSM's address");
 	if (hsm->hsm_id[0] == '\0' || hsm->zone[0] == '\0' || hsm->eni_id[0] == '\0' ||
 	    hsm->ip[0] == '\0')
 		reader_gap(saved, cluster, id[0] != '\0' ? id : "an HSM",
@@ -165,18 +169,21 @@ static void parse_subnet(
 		    "parsed");
 }
 
-static void parse_tag(
-    struct saved_inventory *saved, struct listed_cluster *cluster, const struct json *object)
+/* Reads the tags of a cluster or a backup. */
+static void parse_tags(struct saved_inventory *saved, const struct listed_cluster *cluster,
+    const struct json *object, struct tag **tags, size_t *count)
 {
-	struct tag tag = {0};
+	for (const struct json *at = reader_first_item(object, "TagList"); at; at = json_next(at)) {
+		struct tag tag = {0};
 
-	if (reader_copy_text(json_text(object, "Key"), tag.key, sizeof(tag.key)) &&
-	    tag.key[0] != '\0' &&
-	    reader_copy_text(json_text(object, "Value"), tag.value, sizeof(tag.value)))
-		*POOL_ADD(&saved->pool, cluster->tags, cluster->n_tags) = tag;
-	else
-		reader_gap(saved, cluster, "a tag",
-		    "the tag was ignored because its key or value can't be parsed");
+		if (reader_copy_text(json_text(at, "Key"), tag.key, sizeof(tag.key)) &&
+		    tag.key[0] != '\0' &&
+		    reader_copy_text(json_text(at, "Value"), tag.value, sizeof(tag.value)))
+			*POOL_ADD(&saved->pool, *tags, *count) = tag;
+		else
+			reader_gap(saved, cluster, "a tag",
+			    "the tag was ignored because its key or value can't be parsed");
+	}
 }
 
 /*
@@ -289,8 +296,7 @@ static void fill_cluster(
 	for (const struct json *at = reader_first_item(object, "SubnetMapping"); at;
 	     at = json_next(at))
 		parse_subnet(saved, cluster, at);
-	for (const struct json *at = reader_first_item(object, "TagList"); at; at = json_next(at))
-		parse_tag(saved, cluster, at);
+	parse_tags(saved, cluster, object, &cluster->tags, &cluster->n_tags);
 	parse_network_type(saved, cluster, object);
 	parse_certificate(saved, cluster, object);
 	note_missing_fields(saved, cluster, object);
@@ -334,6 +340,10 @@ static struct listed_backup read_backup(
 	struct arn arn;
 
 	reader_copy_text(json_text(object, "BackupId"), backup.backup_id, sizeof(backup.backup_id));
+	reader_copy_text(
+	    json_text(object, "SourceRegion"), backup.source_region, sizeof(backup.source_region));
+	reader_copy_text(
+	    json_text(object, "SourceBackup"), backup.source_backup, sizeof(backup.source_backup));
 	if (arn_parse(json_text(object, "BackupArn"), &arn))
 		reader_copy_text(arn.region, backup.region, sizeof(backup.region));
 	return backup;
@@ -374,6 +384,8 @@ static void add_backup(struct saved_inventory *saved, struct listed_cluster *clu
 	}
 	backup = POOL_ADD(&saved->pool, cluster->backups, cluster->n_backups);
 	*backup = read_backup(saved, cluster, object);
+	backup->copied = reader_time(saved, cluster, object, "CopyTimestamp");
+	parse_tags(saved, cluster, object, &backup->tags, &backup->n_tags);
 	if (backup->created == 0)
 		reader_note(saved, cluster, id,
 		    "the inventory doesn't show when the backup was created, so localhsm uses the "
@@ -383,6 +395,25 @@ static void add_backup(struct saved_inventory *saved, struct listed_cluster *clu
 		    "the real backup's HSM type is %s, but the simulated backup uses the cluster's "
 		    "current HSM type",
 		    type);
+}
+
+/* Records a backup for each cluster that was restored from it, because a standby cluster needs it.
+ */
+static void note_source_backup(struct saved_inventory *saved, const struct json *object)
+{
+	const char *state = json_text(object, "BackupState");
+
+	for (size_t i = 0; i < saved->n_clusters; i++) {
+		const struct listed_cluster *clone = &saved->clusters[i];
+
+		if (strcmp(clone->source_backup_id, json_text(object, "BackupId")) != 0)
+			continue;
+		if (strcmp(state, backup_state_name(BACKUP_READY)) == 0)
+			clone->evidence->source_backup = read_backup(saved, clone, object);
+		else if (strcmp(state, backup_state_name(BACKUP_PENDING_DELETION)) == 0 &&
+			 clone->evidence->deleted_backup.backup_id[0] == '\0')
+			clone->evidence->deleted_backup = read_backup(saved, clone, object);
+	}
 }
 
 void reader_parse_backup(struct saved_inventory *saved, const struct json *object)
@@ -405,6 +436,8 @@ void reader_parse_backup(struct saved_inventory *saved, const struct json *objec
 		add_backup(saved, cluster, id, object);
 	if (cluster && is_id(id))
 		note_backup(saved, cluster, object);
+	if (is_id(id))
+		note_source_backup(saved, object);
 }
 
 /*

@@ -21,13 +21,13 @@ struct reader_evidence {
 	bool is_by_address;
 	/* The newest deleted backup that can still be restored. */
 	struct listed_backup deleted_backup;
+	/* The READY backup that the cluster was restored from. Its own cluster may be absent. */
+	struct listed_backup source_backup;
 	bool has_unfinished_backup;
 	bool has_type, has_mode, has_network_type, has_hsms, has_users, has_anchors;
 	/* True if the saved list of users or of trust anchors is truncated. */
 	bool users_are_truncated, anchors_are_truncated;
 	const char *certificate;       /* The cluster certificate in its original PEM form. */
-	uint64_t inconsistent_anchors; /* Bit mask of the trust anchors that are missing from some
-					  HSMs. */
 	const char **mixed_role_users; /* Names of the users whose role differs between HSMs. */
 	size_t n_mixed_role_users;
 	size_t described_hsms;

@@ -185,19 +185,52 @@ void reader_parse_user(
 	}
 }
 
+static bool has_anchor_reference(const struct listed_cluster *cluster, uint64_t reference)
+{
+	for (size_t i = 0; i < cluster->n_anchors; i++) {
+		if (cluster->anchors[i].reference == reference)
+			return true;
+	}
+	return false;
+}
+
+/* Inconsistent HSMs can use one reference for two certificates, which a twin can't reproduce. */
+static unsigned choose_anchor_reference(
+    struct saved_inventory *saved, const struct listed_cluster *cluster, const struct json *object)
+{
+	uint64_t listed = 0;
+	unsigned unused = 1;
+
+	if (reader_number(object, "certificate-reference", &listed) && listed > 0 &&
+	    listed <= UINT8_MAX && !has_anchor_reference(cluster, listed))
+		return (unsigned)listed;
+	while (has_anchor_reference(cluster, unused))
+		unused++;
+	reader_note(saved, cluster, "a trust anchor",
+	    "the trust anchor's certificate reference is missing, invalid, or also used by another "
+	    "trust anchor, so the twin uses the reference 0x%02x",
+	    unused);
+	return unused;
+}
+
 void reader_parse_anchor(
     struct saved_inventory *saved, struct listed_cluster *cluster, const struct json *object)
 {
+	struct listed_anchor anchor = {
+	    .certificate = pool_text(&saved->pool, json_text(object, "certificate")),
+	    .is_inconsistent = strcmp(json_text(object, "cluster-coverage"), inconsistent) == 0};
+
 	cluster->evidence->has_anchors |= !cluster->evidence->anchors_are_truncated;
-	if (!reader_add_text(
-		saved, &cluster->anchors, &cluster->n_anchors, json_text(object, "certificate")) ||
-	    strcmp(json_text(object, "cluster-coverage"), inconsistent) != 0)
-		return;
-	reader_note(saved, cluster, "a trust anchor",
-	    "the trust anchor is missing from some of the real cluster's HSMs. In the twin, every "
-	    "HSM has the trust anchor");
-	if (cluster->n_anchors <= 64)
-		cluster->evidence->inconsistent_anchors |= UINT64_C(1) << (cluster->n_anchors - 1);
+	for (size_t i = 0; i < cluster->n_anchors; i++) {
+		if (strcmp(cluster->anchors[i].certificate, anchor.certificate) == 0)
+			return;
+	}
+	anchor.reference = choose_anchor_reference(saved, cluster, object);
+	*POOL_ADD(&saved->pool, cluster->anchors, cluster->n_anchors) = anchor;
+	if (anchor.is_inconsistent)
+		reader_note(saved, cluster, "a trust anchor",
+		    "the trust anchor is missing from some of the real cluster's HSMs. In the "
+		    "twin, every HSM has the trust anchor");
 }
 
 void reader_parse_enforcement(

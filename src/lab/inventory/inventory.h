@@ -158,11 +158,15 @@ struct inventory_backups {
 	 * backup in any other Region.
 	 */
 	struct listed_backup own, copy;
-	/* The newest deleted backup in the cluster's Region that can still be restored. */
+	/*
+	 * The newest deleted backup in the cluster's Region that can still be restored. It can be
+	 * the backup that the cluster was restored from.
+	 */
 	struct listed_backup deleted;
 	struct listed_backup source; /* The READY backup that the cluster was restored from. */
 	/* When the backup in 'source' expires, or 0 if it never expires or the time is unknown. */
 	int64_t source_expires;
+	bool is_source_expiry_unknown;
 	bool has_unfinished;
 	/*
 	 * True if the saved describe-backups output contains a backup without a valid creation

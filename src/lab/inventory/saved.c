@@ -5,6 +5,7 @@
 #include "lab/inventory/private.h"
 
 #include "base/array.h"
+#include "base/time.h"
 #include "lab/inventory-reader/evidence.h"
 #include "localhsm/hsm-rules.h"
 #include "localhsm/quota.h"
@@ -162,14 +163,35 @@ static void add_control_plane(struct inventory *inventory, const struct listed_c
 		inventory->now = inventory->backups.own.created;
 }
 
-static void record_source_backup(
-    struct inventory *inventory, const struct saved_inventory *saved, const char *backup_id)
+/*
+ * Determines when the backup that a cluster was restored from expires. The backup follows the
+ * retention policy of the cluster that it was taken from, unless it is that cluster's newest
+ * backup.
+ */
+static void find_source_expiry(
+    struct inventory_backups *backups, const struct saved_inventory *saved)
 {
-	for (size_t i = 0; i < saved->n_clusters; i++) {
-		for (size_t j = 0; j < saved->clusters[i].n_backups; j++) {
-			if (strcmp(saved->clusters[i].backups[j].backup_id, backup_id) == 0)
-				inventory->backups.source = saved->clusters[i].backups[j];
+	const struct listed_backup *source = &backups->source;
+
+	if (source->backup_id[0] == '\0' || source->never_expires)
+		return;
+	backups->is_source_expiry_unknown = true;
+	for (size_t i = 0; !source->is_copy && i < saved->n_clusters; i++) {
+		const struct listed_cluster *owner = &saved->clusters[i];
+		bool has_source = false, has_newer = false;
+
+		for (size_t j = 0; j < owner->n_backups; j++) {
+			const struct listed_backup *backup = &owner->backups[j];
+
+			has_source |= strcmp(backup->backup_id, source->backup_id) == 0;
+			has_newer |= !backup->is_copy && backup->created > source->created;
 		}
+		if (!has_source || owner->retention_days == 0 || source->created == 0)
+			continue;
+		backups->is_source_expiry_unknown = false;
+		if (has_newer)
+			backups->source_expires =
+			    source->created + owner->retention_days * USEC_PER_DAY;
 	}
 }
 
@@ -205,11 +227,10 @@ static void add_policies(struct inventory *inventory, const struct listed_cluste
 	memcpy(inventory->quorum, cluster->quorum, sizeof(inventory->quorum));
 	for (size_t i = 0; i < cluster->n_anchors; i++)
 		*POOL_ADD(inventory->pool, inventory->anchors, inventory->n_anchors) =
-		    (struct inventory_anchor){.certificate = cluster->anchors[i],
-			.expires =
-			    inventory_certificate_expiry(inventory->pool, cluster->anchors[i]),
-			.is_inconsistent =
-			    i < HSMS_MAX && ((cluster->evidence->inconsistent_anchors >> i) & 1U)};
+		    (struct inventory_anchor){.certificate = cluster->anchors[i].certificate,
+			.expires = inventory_certificate_expiry(
+			    inventory->pool, cluster->anchors[i].certificate),
+			.is_inconsistent = cluster->anchors[i].is_inconsistent};
 }
 
 int inventory_from_saved(struct pool *pool, const struct saved_inventory *saved,
@@ -244,6 +265,7 @@ int inventory_from_saved(struct pool *pool, const struct saved_inventory *saved,
 	    .retention_days = cluster->retention_days,
 	    .shows_backups = saved->has_backups,
 	    .backups = {.deleted = evidence->deleted_backup,
+		.source = evidence->source_backup,
 		.has_unfinished = evidence->has_unfinished_backup},
 	    .key_stores = cluster->key_stores,
 	    .n_key_stores = cluster->n_key_stores,
@@ -254,7 +276,7 @@ int inventory_from_saved(struct pool *pool, const struct saved_inventory *saved,
 			     : NULL};
 	add_hsms(inventory, cluster);
 	add_control_plane(inventory, cluster);
-	record_source_backup(inventory, saved, cluster->source_backup_id);
+	find_source_expiry(&inventory->backups, saved);
 	assume_quotas(inventory, saved, cluster->region);
 	add_policies(inventory, cluster);
 	add_keys(inventory, cluster);

@@ -200,11 +200,8 @@ static const enum permission make_permissions[] = {
     [KEY_IMPORTED] = PERMIT_KEY_IMPORT,
 };
 
-int partition_check_quorum_values(const struct key_object *key, struct error *err)
+int partition_check_quorum_range(const struct key_view *view, size_t users, struct error *err)
 {
-	const struct key_view *view = &key->view;
-	size_t users = 1 + view->n_sharees;
-
 	if (!view->manage_quorum && !view->use_quorum)
 		return 0;
 	if (view->manage_quorum < QUORUM_MIN || view->use_quorum < QUORUM_MIN)
@@ -213,6 +210,11 @@ int partition_check_quorum_values(const struct key_object *key, struct error *er
 	    view->manage_quorum > users || view->use_quorum > users)
 		return error_raise(err, ERR_QUORUM_VALUE);
 	return 0;
+}
+
+int partition_check_quorum_values(const struct key_object *key, struct error *err)
+{
+	return partition_check_quorum_range(&key->view, 1 + key->view.n_sharees, err);
 }
 
 /* Both or neither: the command line sees to that. */

@@ -788,6 +788,30 @@ class Rules(Case):
             self.localhsm(f"cloudhsmv2 delete-backup --backup-id {backup}")
         self.waits("no-backup", "warning", says="If the cluster's HSMs fail")
 
+    def test_no_backup_of_a_standby_cluster(self):
+        self.on("single")
+        source = self.backups()[0]
+        standby = self.localhsm("cloudhsmv2 create-cluster --hsm-type hsm2m.medium --mode FIPS --subnet-ids "
+                                f"subnet-0123abcd --source-backup-id {source}").answer["Cluster"]["ClusterId"]
+
+        def inventory(filters=""):
+            return self.saved({"clusters.json": self.localhsm(f"cloudhsmv2 describe-clusters {filters}").answer,
+                               "backups.json": self.localhsm("cloudhsmv2 describe-backups").answer})
+
+        alone = f"--filters clusterIds={standby}"
+        self.assertEqual(self.of("no-backup", standby, inventory(alone)), [])
+        self.assertIn("no-backup", [each.get("rule") for each in inventory(alone)["limits"]])
+        self.localhsm("clock advance --by 1d")
+        self.localhsm(f"cloudhsmv2 modify-cluster --cluster-id {self.cluster} "
+                      "--backup-retention-policy Type=DAYS,Value=7")
+        expiring = self.finds("no-backup", "warning", standby, says="expires on")
+        self.assertEqual([each["message"] for each in self.of("no-backup", standby, inventory())],
+                         [expiring["message"]])
+        self.localhsm(f"cloudhsmv2 modify-backup-attributes --backup-id {source} --never-expires")
+        self.localhsm(f"cloudhsmv2 delete-backup --backup-id {source}")
+        self.assertIn(source, self.of("no-backup", standby, inventory(alone))[0]["command"])
+        self.repair(self.finds("no-backup", "critical", standby, says="restore-backup"))
+
     def test_backup_age(self):
         self.on("hsm2m")
         self.localhsm("clock advance --by 3d")

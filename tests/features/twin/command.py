@@ -78,6 +78,28 @@ class RoundTrip(LabTest):
                           "attr.sign=true", "--data-path", "message", "--hash-function", "sha256", as_user=ALICE)
         self.assertTrue(signed["signature"])
 
+    def test_backup_copies_and_trust_anchors_are_kept(self):
+        estate = self.lab.estate("hsm2m")
+        for name in "old", "new":
+            estate.shell("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes "
+                         f"-keyout {name}.key -out {name}.crt -subj /CN={name}")
+            estate.ask("cluster", "mtls", "register-trust-anchor", "--path", f"{name}.crt", as_user=ADMIN)
+        estate.ask("cluster", "mtls", "deregister-trust-anchor", "--certificate-reference", "0x01", as_user=ADMIN)
+        estate.lab_command("cloudhsmv2", "copy-backup-to-region", "--backup-id", estate.newest_backup(),
+                           "--destination-region", "us-west-2", "--tag-list", "Key=use,Value=standby")
+        inventory = self.collect(estate, "lists", "--region", "us-east-1", "--region", "us-west-2")
+
+        def facts(each):
+            return (each.lab_command("cloudhsmv2", "describe-backups", "--region", "us-west-2").answer,
+                    each.ask("cluster", "mtls", "list-trust-anchors", as_user=ADMIN))
+
+        self.assertEqual(facts(self.twin_of(inventory, "copies-twin")[0]), facts(estate))
+        copy, = facts(estate)[0]["Backups"]
+        del copy["BackupArn"]
+        estate.write("lists/backups.json", json.dumps({"Backups": [copy]}))
+        differences = self.twin_of(inventory, "twin-without-arn")[1]["differences"]
+        self.assertIn(copy["BackupId"], [each["what"] for each in differences])
+
     def test_clones_stay_clones(self):
         estate, twin, _ = self.check_twin("clones", clusters=("source", "destination"))
         answer = twin.lab_command("compare", "--source-cluster-id", estate.clusters["source"],

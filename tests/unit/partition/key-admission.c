@@ -59,11 +59,22 @@ END_TEST
 START_TEST(a_quorum_needs_enough_users)
 {
 	key.view.manage_quorum = key.view.use_quorum = 2;
-	refuse(add_key[_i](), ERR_QUORUM_VALUE);
+	refuse(add_by_login(), ERR_QUORUM_VALUE);
 	refuse(partition_check_remake(&hsm, &key.view, &err), ERR_QUORUM_VALUE);
 	succeed(key_object_add_sharee(&key, "bob", &err));
 	succeed(partition_check_remake(&hsm, &key.view, &err));
-	succeed(add_key[_i]());
+	succeed(add_by_login());
+}
+END_TEST
+
+START_TEST(a_key_from_an_inventory_can_have_too_few_users_for_its_quorum)
+{
+	key.view.manage_quorum = QUORUM_MAX + 1;
+	refuse(add_from_inventory(), ERR_QUORUM_VALUES_BOTH);
+	key.view.use_quorum = 2;
+	refuse(add_from_inventory(), ERR_QUORUM_VALUE);
+	key.view.manage_quorum = QUORUM_MAX;
+	succeed(add_from_inventory());
 }
 END_TEST
 
@@ -270,7 +281,8 @@ int main(void)
 	tcase_add_checked_fixture(tests, setup_key, teardown_key);
 	tcase_add_loop_test(tests, the_key_size_must_be_valid, 0, ARRAY_LENGTH(add_key));
 	tcase_add_loop_test(tests, shared_users_must_exist, 0, ARRAY_LENGTH(add_key));
-	tcase_add_loop_test(tests, a_quorum_needs_enough_users, 0, ARRAY_LENGTH(add_key));
+	tcase_add_test(tests, a_quorum_needs_enough_users);
+	tcase_add_test(tests, a_key_from_an_inventory_can_have_too_few_users_for_its_quorum);
 	tcase_add_loop_test(tests, the_reference_must_be_unused, 0, ARRAY_LENGTH(add_key));
 	tcase_add_loop_test(tests, the_hsm_must_have_room, 0, ARRAY_LENGTH(add_key));
 	tcase_add_test(tests, a_planned_replication_needs_room);

@@ -68,6 +68,9 @@ static void examine_without_hsms(struct checker *checker)
 				  backups->source_expires <= cluster->now + WEEK;
 	char date[TIME_TEXT_SIZE];
 
+	if (!exists(&backups->own) && backups->is_source_expiry_unknown)
+		checker_note_limit(checker, "The inventory doesn't show when the backup that the "
+					    "cluster was created from expires.");
 	if (has_backup && !loses_newest && !loses_source)
 		return;
 	finding_begin(checker, NULL);

@@ -260,8 +260,8 @@ static int fill_anchors(struct cluster_builder *builder, struct error *err)
 	for (size_t i = 0; rc == 0 && i < listed->n_anchors; i++) {
 		struct error reason = ERROR_INIT;
 
-		rc = partition_fill_anchor(
-		    &builder->partition, (unsigned)i + 1, listed->anchors[i], &reason);
+		rc = partition_fill_anchor(&builder->partition, listed->anchors[i].reference,
+		    listed->anchors[i].certificate, &reason);
 		if (rc != 0 && !error_is_fault((enum error_code)rc)) {
 			reader_gap(
 			    builder->twin, listed, "a trust anchor", "%s", reason_of(&reason));
@@ -379,6 +379,25 @@ static int to_stored_time(struct store *store, int64_t shown, int64_t *monotonic
 }
 
 /*
+ * Marks a backup as a copy, and puts it in its own Region. Only the backup's ARN shows that Region,
+ * and older versions of the AWS CLI omit the ARN.
+ */
+static int place_copy(struct cluster_builder *builder, const struct listed_backup *copy,
+    struct backup_row *row, struct error *err)
+{
+	memcpy(row->source_backup, copy->source_backup, sizeof(row->source_backup));
+	memcpy(row->source_cluster, row->cluster_id, sizeof(row->source_cluster));
+	memcpy(row->source_region, copy->source_region, sizeof(row->source_region));
+	if (estate_is_region(copy->region))
+		memcpy(row->region, copy->region, sizeof(row->region));
+	else
+		reader_note(builder->twin, builder->listed, copy->backup_id,
+		    "the Region that this backup was copied to is missing or unrecognized, so the "
+		    "simulated backup is in the cluster's Region");
+	return to_stored_time(builder->estate->store, copy->copied, &row->copied, err);
+}
+
+/*
  * Creates the cluster's backups. The contents of the real backups are unknown, so each backup gets
  * the cluster's current users and keys.
  */
@@ -389,21 +408,26 @@ static int add_backups(struct cluster_builder *builder, struct error *err)
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && i < listed->n_backups; i++) {
+		const struct listed_backup *backup = &listed->backups[i];
 		struct backup_row row = {.state = BACKUP_READY,
 		    .type = builder->row.type,
 		    .mode = builder->row.mode,
-		    .never_expires = listed->backups[i].never_expires};
+		    .never_expires = backup->never_expires};
 
-		memcpy(row.backup_id, listed->backups[i].backup_id, sizeof(row.backup_id));
+		memcpy(row.backup_id, backup->backup_id, sizeof(row.backup_id));
 		memcpy(row.cluster_id, builder->row.cluster_id, sizeof(row.cluster_id));
 		memcpy(row.region, builder->row.region, sizeof(row.region));
 		rc = estate_freeze(estate, &builder->row, builder->partition.row.id,
 		    BACKUP_OF_CLUSTER, &row.partition, err);
 		if (rc == 0)
-			rc = to_stored_time(
-			    estate->store, listed->backups[i].created, &row.created, err);
+			rc = to_stored_time(estate->store, backup->created, &row.created, err);
+		if (rc == 0 && backup->is_copy)
+			rc = place_copy(builder, backup, &row, err);
 		if (rc == 0)
 			rc = store_backup_put(estate->store, &row, err);
+		if (rc == 0)
+			rc = estate_put_tags(
+			    estate, row.backup_id, backup->tags, backup->n_tags, err);
 		if (rc == 0)
 			rc = estate_presume_backup(estate, row.backup_id, err);
 	}
