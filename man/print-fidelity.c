@@ -53,8 +53,7 @@ static void print_guess(enum guess_id id, struct bytes *out)
 		    "AWS documents this behavior, so reports omit it and the drill\n"
 		    "tries no alternative.\n");
 	else if (guess_is_standing(id))
-		bytes_append_text(
-		    out, "This guess isn't listed in the output of 'localhsm report'.\n");
+		bytes_append_text(out, "[unreported]\n");
 	if (guess_alternative(id)) {
 		bytes_append_text(out, ".Pp\n");
 		man_sentences(guess_alternative(id), out);
@@ -94,7 +93,8 @@ int main(void)
 	    "differences are called leniencies. If you make such a request, it is noted in the "
 	    "client log and in the output of 'localhsm report'. To make localhsm reject these "
 	    "requests, run 'localhsm set strict on'. The requests in the first list below are "
-	    "known to fail on AWS, according to AWS's documentation or a test on AWS. The requests "
+	    "known to fail on AWS, according to AWS's documentation or to a public report by one "
+	    "of its users. The requests "
 	    "in the second list might fail on AWS. For those requests, 'localhsm report' also "
 	    "notes that AWS's behavior is unconfirmed.",
 	    &page);
@@ -106,7 +106,8 @@ int main(void)
 	    "default, localhsm returns all of these fields, but a script for AWS must read them "
 	    "from DescribeClusters. KMS sorts keys, aliases, tags, and grants by ID or name, and "
 	    "lists the aliases of AWS managed keys even before those keys exist. Each GetKeyPolicy "
-	    "call reorders the principals. Strict mode adds no delays.",
+	    "call reorders the principals. Strict mode also delays an on-demand key rotation, as "
+	    "localhsm-kms-api(7) describes.",
 	    &page);
 	print_leniencies(false, "Confirmed", &page);
 	print_leniencies(true, "Not confirmed", &page);
@@ -116,7 +117,8 @@ int main(void)
 	    "guess. The 'localhsm report' command lists the guesses that affected your commands, "
 	    "API calls, and applications. The report omits guesses that are always in effect. It "
 	    "also omits a guess if the journal has too little detail to show whether the guess "
-	    "mattered. For many guesses, localhsm can also simulate another way that AWS might "
+	    "mattered. Both kinds are marked [unreported] below. For many guesses, localhsm can "
+	    "also simulate another way that AWS might "
 	    "behave. To test a script with one of these alternative behaviors, use 'localhsm run "
 	    "--guess NAME -- COMMAND'. To test a script with every relevant alternative behavior, "
 	    "use 'localhsm "

@@ -45,9 +45,10 @@ def figure_faults():
                 for path in glob.glob(f"{markdown.ROOT}/scripts/runbooks/*.sh"))
     same, different = count_commands("tests/aws/same.txt"), count_commands("tests/aws/different.txt")
     mechanisms = set(re.findall(r"(?m)^wrap\.py \| ([\w-]+) \|", markdown.read("tests/interop/expected.txt")))
-    figures = (f"run {sum('The example is based on' in text for text in examples)} [procedures]",
-               f"in {same} of {same + different} tested command lines", f"All {len(mechanisms)} key wrapping")
-    return [f"{README} must say '{words}'" for words in figures if words not in markdown.read(README)]
+    figures = ((README, f"run {sum('The example is based on' in text for text in examples)} [procedures]"),
+               (README, f"All {len(mechanisms)} key wrapping"),
+               ("docs/aws.md", f"in {same} of {same + different} tested command lines"))
+    return [f"{page} must say '{words}'" for page, words in figures if words not in markdown.read(page)]
 
 
 def main():

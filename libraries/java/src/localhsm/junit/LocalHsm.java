@@ -103,7 +103,7 @@ public final class LocalHsm implements AutoCloseable {
         return this;
     }
 
-    /** Removes all keys and faults. Users are kept, and providers stay logged in. */
+    /** Removes all keys and faults. Only the users that this class created are kept and stay logged in. */
     public LocalHsm reset() {
         running().reset();
         return this;
