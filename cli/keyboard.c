@@ -190,11 +190,16 @@ static size_t character_length(struct keyboard *keyboard)
 
 static int await_byte(struct keyboard *keyboard)
 {
+	struct pollfd fds[] = {{.fd = keyboard->fd, .events = POLLIN}, {.fd = STDOUT_FILENO}};
 	ssize_t n;
 
 	if (keyboard->n_ahead > 0)
 		return 1;
-	n = await_input(keyboard->fd, -1) ? read(keyboard->fd, keyboard->ahead, 1) : -1;
+	if (poll(fds, ARRAY_LENGTH(fds), -1) < 0)
+		return -1;
+	if (fds[1].revents != 0)
+		return 0;
+	n = read(keyboard->fd, keyboard->ahead, 1);
 	keyboard->n_ahead = n > 0 ? 1 : 0;
 	return (int)n;
 }
@@ -234,13 +239,14 @@ static void take_sequence(struct keyboard *keyboard, size_t len, struct keystrok
 }
 
 /*
- * Adds the Alt modifier to a keystroke that followed Escape. Enter and Ctrl-C are left unchanged.
+ * Adds the Alt modifier to a keystroke that followed Escape. Enter, Ctrl-C, and Ctrl-Z are left
+ * unchanged.
  */
 static void add_alt(struct keystroke *key)
 {
 	if (key->kind == KEYSTROKE_SPECIAL)
 		key->press.modifiers |= MODIFIER_ALT;
-	else if (key->kind == KEYSTROKE_CHARACTER && !wcschr(L"\r\n\003", key->character))
+	else if (key->kind == KEYSTROKE_CHARACTER && !wcschr(L"\r\n\003\032", key->character))
 		key->kind = KEYSTROKE_ALT;
 }
 

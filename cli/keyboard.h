@@ -73,7 +73,10 @@ void keyboard_discard(int fd);
  * start of that input is skipped, because it is probably the LF of a pasted CR LF pair.
  */
 bool keyboard_resume(struct keyboard *keyboard);
-/* Returns 1 for a keystroke, 0 at the end of input, or -1 with errno set. */
+/*
+ * Returns 1 for a keystroke, 0 at the end of input, or -1 with errno set. The input also ends when
+ * standard output loses its reader.
+ */
 int keyboard_read(struct keyboard *keyboard, struct keystroke *key);
 /*
  * Converts wide characters back to the bytes that were typed, and appends them to 'text'. Returns 0

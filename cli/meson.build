@@ -32,6 +32,7 @@ sources = files(
   'shell-syntax.c',
   'table.c',
   'terminal.c',
+  'terminal-mode.c',
   'text.c',
   'tokenise.c',
   'usage.c',

@@ -55,6 +55,14 @@ void output_message(const char *text, size_t len)
 	(void)failed;
 }
 
+bool output_has_reader(void)
+{
+	struct pollfd pollfd = {.fd = STDOUT_FILENO};
+
+	/* With no events requested, poll() reports only errors and hangups. */
+	return poll(&pollfd, 1, 0) <= 0;
+}
+
 void output_prepare(void)
 {
 	struct sigaction ignore = {.sa_handler = SIG_IGN};

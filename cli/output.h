@@ -7,6 +7,7 @@
 
 #include "base/attributes.h"
 
+#include <stdbool.h>
 #include <stddef.h>
 
 /* Writes all of 'data', retrying after partial writes. Returns 0 or an errno value. */
@@ -23,6 +24,9 @@ MUST_CHECK int output_visible(int fd, const char *text, size_t len);
  * report them.
  */
 void output_message(const char *text, size_t len);
+
+/* Returns false if standard output is a pipe or socket whose other end has been closed. */
+bool output_has_reader(void);
 
 /*
  * Call this once at startup. It ignores SIGPIPE and SIGXFSZ, so that a failed write returns an

@@ -5,6 +5,7 @@
 #include "cli/interrupt.h"
 #include "cli/keyboard.h"
 #include "cli/output.h"
+#include "cli/terminal-mode.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -14,25 +15,21 @@
 #include <termios.h>
 #include <unistd.h>
 
-/* Whatever would end the process, and leave the terminal without echo. */
-static const int signals[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGALRM, SIGUSR1, SIGUSR2,
-    SIGVTALRM, SIGPROF, SIGXCPU, SIGIO, SIGPWR, SIGSTKFLT};
+#define CTRL_Z '\032'
 
-#define N_SIGNALS (sizeof(signals) / sizeof(signals[0]))
-
-static volatile sig_atomic_t caught;
+static volatile sig_atomic_t has_caught_sigint;
 
 struct asking {
 	int fd;
-	struct termios before;
-	struct sigaction handlers[N_SIGNALS];
-	sigset_t mask;
+	const char *text;
+	bool echo;
+	struct sigaction saved_sigint;
 	bool is_typed_ahead;
 };
 
-static void catch_signal(int number)
+static void catch_sigint(int number UNUSED)
 {
-	caught = number;
+	has_caught_sigint = 1;
 }
 
 /* The terminal, if we are the job in its foreground; or -1. */
@@ -47,69 +44,77 @@ static int open_terminal(void)
 	return fd;
 }
 
-static bool begin(struct asking *asking, bool echo)
+static void set_mode(void *context)
 {
-	struct sigaction action = {.sa_handler = catch_signal};
-	struct termios now;
-	sigset_t blocked;
+	const struct asking *asking = context;
+	struct termios mode;
+
+	if (tcgetattr(asking->fd, &mode) != 0)
+		return;
+	mode.c_lflag |= ICANON | ISIG | ECHO;
+	if (!asking->echo)
+		mode.c_lflag &= ~(tcflag_t)ECHO;
+	/* Deliver Ctrl-Z as a key, without waiting for Enter. See terminal_mode_suspend(). */
+	mode.c_cc[VSUSP] = _POSIX_VDISABLE;
+	mode.c_cc[VEOL] = CTRL_Z;
+	tcsetattr(asking->fd, TCSADRAIN, &mode);
+}
+
+static void close_terminal(const struct asking *asking)
+{
+	sigaction(SIGINT, &asking->saved_sigint, NULL);
+	if (has_caught_sigint && asking->saved_sigint.sa_handler != SIG_IGN)
+		interrupt_defer();
+	close(asking->fd);
+}
+
+static bool begin(struct asking *asking)
+{
+	const struct sigaction action = {.sa_handler = catch_sigint};
 
 	asking->fd = open_terminal();
 	if (asking->fd < 0)
 		return false;
-	if (tcgetattr(asking->fd, &asking->before) != 0) {
-		close(asking->fd);
+	/* Ctrl-C cancels the prompt even in a session, which otherwise ignores SIGINT. */
+	has_caught_sigint = 0;
+	sigaction(SIGINT, &action, &asking->saved_sigint);
+	if (!terminal_mode_begin(asking->fd, set_mode, asking)) {
+		close_terminal(asking);
 		return false;
 	}
-	caught = 0;
-	/* They come while we wait for input and at no other time, so that none is missed. */
-	sigemptyset(&blocked);
-	for (size_t i = 0; i < N_SIGNALS; i++)
-		sigaddset(&blocked, signals[i]);
-	sigprocmask(SIG_BLOCK, &blocked, &asking->mask);
-	for (size_t i = 0; i < N_SIGNALS; i++) {
-		sigaction(signals[i], NULL, &asking->handlers[i]);
-		/* What is ignored does no harm; but Ctrl-C, which a session ignores, counts here.
-		 */
-		if (asking->handlers[i].sa_handler != SIG_IGN || signals[i] == SIGINT)
-			sigaction(signals[i], &action, NULL);
-	}
-	now = asking->before;
-	now.c_lflag |= ICANON | ISIG | ECHO;
-	if (!echo)
-		now.c_lflag &= ~(tcflag_t)ECHO;
-	/* A stopped job would leave the terminal without echo. */
-	now.c_cc[VSUSP] = _POSIX_VDISABLE;
-	tcsetattr(asking->fd, TCSADRAIN, &now);
 	asking->is_typed_ahead = keyboard_has_input(asking->fd);
 	return true;
 }
 
-static void end(struct asking *asking)
+static bool show_prompt(const struct asking *asking)
 {
-	int number = caught;
-
-	tcsetattr(asking->fd, TCSADRAIN, &asking->before);
-	for (size_t i = 0; i < N_SIGNALS; i++) {
-		sigaction(signals[i], &asking->handlers[i], NULL);
-		if (number == SIGINT && signals[i] == SIGINT && asking->handlers[i].sa_handler != SIG_IGN)
-			interrupt_defer();
-	}
-	sigprocmask(SIG_SETMASK, &asking->mask, NULL);
-	close(asking->fd);
-	if (number != 0 && number != SIGINT)
-		raise(number);
+	return output_visible(asking->fd, asking->text, strlen(asking->text)) == 0;
 }
 
-/* What read(2) returns, or -1 once a signal was caught. */
-static ssize_t read_byte(const struct asking *asking, char *byte)
+/*
+ * Waits for input, and returns false if the prompt is interrupted. After a suspension, the prompt
+ * starts over with an empty answer, because the user can no longer see or edit the earlier text.
+ */
+static bool await_input(const struct asking *asking, struct secret *answer)
 {
 	struct pollfd pollfd = {.fd = asking->fd, .events = POLLIN};
+	bool is_ready = false;
+	sigset_t all, before;
 
-	while (ppoll(&pollfd, 1, NULL, &asking->mask) < 0) {
-		if (errno != EINTR || caught != 0)
-			return -1;
+	/* Accept signals only during ppoll(), so that none is missed just before the wait. */
+	sigfillset(&all);
+	sigprocmask(SIG_BLOCK, &all, &before);
+	while (!is_ready && !has_caught_sigint && !terminal_mode_is_interrupted()) {
+		if (terminal_mode_take_resumed()) {
+			secret_done(answer);
+			(void)show_prompt(asking);
+		}
+		is_ready = ppoll(&pollfd, 1, NULL, &before) > 0;
+		if (!is_ready && errno != EINTR)
+			break;
 	}
-	return read(asking->fd, byte, 1);
+	sigprocmask(SIG_SETMASK, &before, NULL);
+	return is_ready;
 }
 
 static bool is_key_sequence(const char *text)
@@ -139,13 +144,15 @@ static enum prompt_result read_line(const struct asking *asking, struct secret *
 {
 	for (;;) {
 		char byte = '\0';
-		ssize_t n = read_byte(asking, &byte);
+		ssize_t n = await_input(asking, answer) ? read(asking->fd, &byte, 1) : -1;
 
 		if (n < 0 || (n == 0 && answer->len == 0))
 			return PROMPT_INTERRUPTED;
 		if (n == 0 || byte == '\n' || byte == '\r')
 			return answer->len < TERMINAL_LINE_MAX ? PROMPT_ANSWERED : PROMPT_TOO_LONG;
-		if (append_byte(answer, byte) != 0)
+		if (byte == CTRL_Z)
+			terminal_mode_suspend();
+		else if (append_byte(answer, byte) != 0)
 			return PROMPT_NO_MEMORY;
 	}
 }
@@ -162,20 +169,18 @@ static enum prompt_result read_answer(const struct asking *asking, struct secret
 
 enum prompt_result prompt_ask(const char *text, bool echo, struct secret *answer)
 {
-	struct asking asking;
+	struct asking asking = {.text = text, .echo = echo};
 	enum prompt_result result;
-	int failed;
 
-	if (!begin(&asking, echo))
+	if (!begin(&asking))
 		return PROMPT_NO_TERMINAL;
-	failed = output_visible(asking.fd, text, strlen(text));
-	result = failed != 0 ? PROMPT_NO_TERMINAL : read_answer(&asking, answer);
+	result = show_prompt(&asking) ? read_answer(&asking, answer) : PROMPT_NO_TERMINAL;
 	/* The line break that was typed was not echoed, and Ctrl-C types none. */
 	if (!echo || result == PROMPT_INTERRUPTED)
-		failed = output_write(asking.fd, "\n", 1);
-	/* First: a signal that is raised again may end the process, and leave its memory behind. */
+		(void)!output_write(asking.fd, "\n", 1);
 	if (result != PROMPT_ANSWERED)
 		secret_done(answer);
-	end(&asking);
+	terminal_mode_end();
+	close_terminal(&asking);
 	return result;
 }

@@ -9,6 +9,7 @@
 #include "cli/history.h"
 #include "cli/input.h"
 #include "cli/interrupt.h"
+#include "cli/keyboard.h"
 #include "cli/output.h"
 #include "cli/parse.h"
 #include "cli/piped.h"
@@ -303,6 +304,25 @@ static int input_failed(struct shell *shell)
 	return shell_show_error(shell, &error);
 }
 
+/*
+ * Returns true if a user is typing commands whose output nobody would see, as after Ctrl-C has
+ * ended 'tee'. A piped script still runs to its end, so that its work isn't left half done.
+ */
+static bool is_output_unread(void)
+{
+	return isatty(STDIN_FILENO) && !output_has_reader();
+}
+
+static int end_unread_session(struct shell *shell)
+{
+	/* The calling shell must not run the rest of any pasted text. */
+	if (keyboard_has_input(STDIN_FILENO))
+		keyboard_discard(STDIN_FILENO);
+	context_say(&shell->context, "Error",
+	    "The session has ended, because no program is reading its output. Start a new session");
+	return error_exit_status(ERR_OUTPUT);
+}
+
 static int run_lines(struct shell *shell, const struct piped *piped)
 {
 	bool goes_on = true;
@@ -310,8 +330,13 @@ static int run_lines(struct shell *shell, const struct piped *piped)
 
 	while (goes_on && !interrupt_is_deferred()) {
 		struct secret command = SECRET_INIT;
-		enum input_result result = read_command(shell, piped, &command);
+		enum input_result result =
+		    is_output_unread() ? INPUT_END : read_command(shell, piped, &command);
 
+		if (is_output_unread()) {
+			secret_done(&command);
+			return end_unread_session(shell);
+		}
 		if (result == INPUT_LINE)
 			goes_on = run_line(shell, piped, &command);
 		else if (result == INPUT_NO_MEMORY)

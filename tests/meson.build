@@ -107,7 +107,8 @@ foreach name : ['quorum', 'mfa']
   endforeach
 endforeach
 
-foreach name : ['hints', 'next_steps', 'pasting', 'progress', 'quorum_terminal', 'shells', 'terminal_test']
+foreach name : ['hints', 'job_control', 'next_steps', 'pasting', 'progress', 'quorum_terminal', 'shells',
+  'terminal_test']
   test('terminal' / name, python, args: files('terminal' / name + '.py'), depends: [tested, dumps],
     env: test_env + table_env, suite: ['terminal', name in ['hints', 'next_steps', 'progress'] ? 'thorough' : []],
     timeout: name == 'hints' ? 400 : 180, priority: name in ['hints', 'progress'] ? 5 : 0)

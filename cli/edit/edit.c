@@ -5,6 +5,7 @@
 #include "base/visible.h"
 #include "cli/history.h"
 #include "cli/shell.h"
+#include "cli/terminal-mode.h"
 #include "cli/text.h"
 
 #include <errno.h>
@@ -123,6 +124,34 @@ static void follow_resize(struct edit *edit)
 	el_set(edit->el, EL_REFRESH);
 }
 
+/* Draws the prompt and the line again, starting on the cursor's row. */
+static void redraw(struct edit *edit)
+{
+	edit->columns = edit_screen_columns(edit);
+	(void)fputc('\r', edit->out);
+	el_set(edit->el, EL_REFRESH);
+}
+
+unsigned char edit_suspend(EditLine *el, int character UNUSED)
+{
+	struct edit *edit = edit_of(el);
+
+	edit_leave_line(edit);
+	terminal_mode_suspend();
+	/* The cursor has left the line, so redraw it even if the job wasn't stopped. */
+	(void)terminal_mode_take_resumed();
+	redraw(edit);
+	return CC_NORM;
+}
+
+static void follow_signals(struct edit *edit)
+{
+	if (terminal_mode_take_resumed())
+		redraw(edit);
+	else
+		follow_resize(edit);
+}
+
 /*
  * Returns true if a history search is in progress. libedit has no API for this, so look for the
  * search prompt that it appends to the line.
@@ -218,17 +247,16 @@ static int read_keystroke(struct edit *edit)
 	}
 	edit->keyboard.escape_is_key = in_search || edit->prefix == CTRL_V || edit_is_vi(edit->el);
 	while ((result = keyboard_read(&edit->keyboard, &key)) < 0 && errno == EINTR) {
-		el_set(edit->el, EL_PREP_TERM, 1);
-		follow_resize(edit);
+		edit->interrupted = terminal_mode_is_interrupted();
+		if (edit->interrupted)
+			return 0;
+		follow_signals(edit);
 	}
 	if (result != 1)
 		return result;
-	/*
-	 * Check whether the terminal was resized. We can't rely on libedit for this, because with a
-	 * custom input callback it notices only the first resize of each line.
-	 */
+	/* A signal that arrived just before the wait didn't interrupt it. */
 	if (waits)
-		follow_resize(edit);
+		follow_signals(edit);
 	queue_keystroke(edit, &key, in_search);
 	return 1;
 }
@@ -274,6 +302,11 @@ static enum input_result edit_line(struct edit *edit, struct secret *line)
 	return keyboard_encode(text, (size_t)count, line) == 0 ? INPUT_LINE : INPUT_NO_MEMORY;
 }
 
+static void enter_raw_mode(void *el)
+{
+	el_set(el, EL_PREP_TERM, 1);
+}
+
 static enum input_result edit_read(
     struct input *input, const char *prompt, const char *before, struct secret *line)
 {
@@ -296,9 +329,11 @@ static enum input_result edit_read(
 	 * Enter raw mode before printing the prompt. Otherwise, a Ctrl-D that is typed as soon as
 	 * the prompt appears could be lost.
 	 */
-	el_set(edit->el, EL_PREP_TERM, 1);
+	if (!terminal_mode_begin(STDIN_FILENO, enter_raw_mode, edit->el))
+		return INPUT_END;
 	is_typed_ahead = keyboard_resume(&edit->keyboard);
 	result = edit_line(edit, line);
+	terminal_mode_end();
 	if (result == INPUT_LINE && is_typed_ahead && line->len == TERMINAL_LINE_MAX) {
 		input->exceeded = TERMINAL_LINE_MAX - 1;
 		return INPUT_TOO_LONG;
@@ -369,7 +404,6 @@ static bool begin_editing(struct edit *edit)
 	el_set(edit->el, EL_CLIENTDATA, edit);
 	el_set(edit->el, EL_PROMPT, show_prompt);
 	el_set(edit->el, EL_EDITOR, "emacs");
-	el_set(edit->el, EL_SIGNAL, 1);
 	el_wset(edit->el, EL_GETCFN, read_character);
 	el_set(edit->el, EL_HIST, history, edit->history);
 	el_set(edit->el, EL_SETTY, "-d", "-isig", NULL);
@@ -442,7 +476,7 @@ struct input *input_edit(struct shell *shell)
 	edit->keyboard.fd = STDIN_FILENO;
 	edit->out = open_screen(edit->out_buffer, sizeof(edit->out_buffer));
 	edit->history = history_init();
-	if (!edit->out || !edit->history || tcgetattr(STDIN_FILENO, &edit->terminal) != 0 ||
+	if (!edit->out || !edit->history || !terminal_mode_read(STDIN_FILENO, &edit->terminal) ||
 	    !begin_editing(edit)) {
 		edit_free(&edit->input);
 		return NULL;

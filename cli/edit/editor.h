@@ -90,6 +90,6 @@ void editrc_apply(struct edit *edit);
 edit_command_fn edit_backward_word, edit_forward_word, edit_delete_character;
 edit_command_fn edit_kill_to_start, edit_kill_to_end, edit_kill_argument;
 edit_command_fn edit_kill_backward_word, edit_kill_forward_word, edit_yank;
-edit_command_fn edit_complete;
+edit_command_fn edit_complete, edit_suspend;
 
 #endif

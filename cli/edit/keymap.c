@@ -14,14 +14,6 @@ static unsigned char interrupt(EditLine *el, int character UNUSED)
 	return CC_EOF;
 }
 
-/* Handles Ctrl-Z. libedit catches the signal, and restores the terminal before the process stops.
- */
-static unsigned char suspend(EditLine *el UNUSED, int character UNUSED)
-{
-	(void)raise(SIGTSTP);
-	return CC_REDISPLAY;
-}
-
 /*
  * Custom editing commands. Their names are wide strings, because libedit leaks memory when it
  * converts ordinary strings.
@@ -34,7 +26,7 @@ static const struct {
     /* Many .editrc files bind Tab to rl_complete, so accept that name too. */
     {L"rl_complete", L"Complete the current word", edit_complete},
     {L"shell-interrupt", L"Discard the line", interrupt},
-    {L"shell-suspend", L"Suspend the program", suspend},
+    {L"shell-suspend", L"Suspend the program", edit_suspend},
     {L"backward-word", L"Move to the start of the word", edit_backward_word},
     {L"forward-word", L"Move to the end of the word", edit_forward_word},
     {L"delete-char", L"Delete the character under the cursor", edit_delete_character},

@@ -81,6 +81,7 @@ static const char line_editing[] =
     "Ctrl-Y\tPaste the text that was cut last.\n"
     "Ctrl-L\tClear the screen.\n"
     "Ctrl-C\tDiscard the line.\n"
+    "Ctrl-Z\tSuspend the session. To resume it, run fg in your shell.\n"
     "Ctrl-D\tDelete the character under the cursor. On an empty line, end the session.\n\n"
     "To change the bindings, use ~/.editrc, which editrc(5) describes. For example, bind -v "
     "selects vi mode. Bind cursor and function keys by their xterm sequences, whichever terminal "
