@@ -109,24 +109,25 @@ const char *completion_value(const void *to, const char *name, size_t index)
 	return NULL;
 }
 
-static bool is_directory(const char *path)
+static bool is_directory(DIR *dir, const char *name)
 {
 	struct stat status;
 
-	return stat(path, &status) == 0 && S_ISDIR(status.st_mode);
+	return fstatat(dirfd(dir), name, &status, 0) == 0 && S_ISDIR(status.st_mode);
 }
 
-static void add_files(struct completion *completion)
+/* Offers the files that match 'wanted', which is the path that the typed word stands for. */
+static void add_files(struct completion *completion, const char *wanted)
 {
-	const char *slash = strrchr(completion->typed, '/');
-	const char *name = slash ? slash + 1 : completion->typed;
+	const char *slash = strrchr(wanted, '/');
+	const char *name = slash ? slash + 1 : wanted;
 	struct bytes path = BYTES_INIT;
-	size_t dir_len = (size_t)(name - completion->typed);
+	size_t dir_len = strlen(completion->typed) - strlen(name);
 	struct dirent *entry;
 	DIR *dir;
 
-	bytes_append(&path, completion->typed, dir_len);
-	dir = opendir(dir_len == 0 ? "." : bytes_text(&path));
+	bytes_append(&path, wanted, (size_t)(name - wanted));
+	dir = opendir(slash ? bytes_text(&path) : ".");
 	while (dir && (entry = readdir(dir))) {
 		bool dots = strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0;
 
@@ -135,7 +136,7 @@ static void add_files(struct completion *completion)
 		bytes_clear(&path);
 		bytes_append(&path, completion->typed, dir_len);
 		bytes_append_text(&path, entry->d_name);
-		if (is_directory(bytes_text(&path)))
+		if (is_directory(dir, entry->d_name))
 			bytes_append_char(&path, '/');
 		add_fitting(completion, bytes_text(&path));
 	}
@@ -155,9 +156,40 @@ static void add_paths(struct completion *completion)
 		bytes_append_format(&expanded, "%s%s", home, rest);
 		completion->typed = bytes_text(&expanded);
 	}
-	add_files(completion);
+	add_files(completion, completion->typed);
 	completion->typed = typed;
+	completion->candidates->is_file = true;
 	bytes_done(&expanded);
+}
+
+void complete_paths(void *app UNUSED, const char *word UNUSED,
+    void (*add_candidate)(void *to, const char *candidate) UNUSED, void *to)
+{
+	add_paths(to);
+}
+
+/*
+ * Completes the path in a file:// or fileb:// URL, which shells can't do themselves. Returns false
+ * if the typed word has no such URL.
+ */
+static bool complete_url(struct completion *completion)
+{
+	const char *url = strstr(completion->typed, "file://"), *home = getenv("HOME"), *path;
+	struct bytes wanted = BYTES_INIT;
+
+	if (!url)
+		url = strstr(completion->typed, "fileb://");
+	if (!url || completion->session)
+		return false;
+	path = strchr(url, ':') + strlen("://");
+	if (home && starts_with(path, "~/"))
+		bytes_append_format(&wanted, "%s%s", home, path + 1);
+	else
+		bytes_append_text(&wanted, path);
+	if (!bytes_failed(&wanted))
+		add_files(completion, bytes_text(&wanted));
+	bytes_done(&wanted);
+	return true;
 }
 
 /* Offers the values of an option that accepts only a few numbers, such as a key size. */
@@ -180,11 +212,10 @@ static void add_values(struct completion *completion, const struct option_spec *
 		add_fitting(completion, option->choices[i].value);
 	if (option->complete)
 		option->complete(completion->app, completion->typed, add_live, completion);
-	else if (option->type == OPTION_PATH)
+	else if (option->type == OPTION_PATH || (option->flags & OPTION_REST) != 0)
 		add_paths(completion);
 	else if (option->type == OPTION_U64)
 		add_numbers(completion, option);
-	completion->candidates->is_file = !option->complete && option->type == OPTION_PATH;
 }
 
 static bool is_given(const struct completion *completion, const struct option_spec *option)
@@ -264,12 +295,13 @@ static bool add_children(struct completion *completion, const char *path)
 static bool complete_attached(struct completion *completion, char *prefix_room)
 {
 	const struct command *command = completion->resolution.command;
+	const size_t hyphens = strlen(completion->style->option_prefix);
 	size_t len = strcspn(completion->typed, "=");
 	int index;
 
-	if (!command || completion->typed[len] != '=' || len < 2)
+	if (!command || completion->typed[len] != '=' || len < hyphens)
 		return false;
-	index = table_option_by_name(command, completion->typed + 2, len - 2);
+	index = table_option_by_name(command, completion->typed + hyphens, len - hyphens);
 	if (index < 0 || len + 1 >= TABLE_PATH_MAX)
 		return true;
 	memcpy(prefix_room, completion->typed, len + 1);
@@ -334,12 +366,36 @@ static bool takes_value(const struct resolution *resolution, bool looks_like_opt
 	return !looks_like_option && (resolution->awaits->flags & OPTION_ONE_WORD) == 0;
 }
 
+/* Returns true after "--", and in the command line of another program. */
+static bool is_past_options(const struct completion *completion)
+{
+	const struct resolution *resolution = &completion->resolution;
+	const struct command *command = resolution->command;
+	int last;
+
+	if (!command)
+		return false;
+	if (resolution->end < completion->before.count &&
+	    strcmp(completion->before.at[resolution->end], "--") == 0)
+		return true;
+	if (resolution->n_positional == 0)
+		return false;
+	last = table_option_by_position(command, resolution->n_positional - 1);
+	return (table_option(command, (size_t)last)->flags & OPTION_REST) != 0;
+}
+
 static void collect(struct completion *completion)
 {
 	const struct resolution *resolution = &completion->resolution;
 	bool option = completion->typed[0] == '-';
 	char prefix[TABLE_PATH_MAX];
 
+	if (complete_url(completion))
+		return;
+	if (is_past_options(completion)) {
+		add_paths(completion);
+		return;
+	}
 	if (complete_help(completion) || resolution->end < completion->before.count)
 		return;
 	if (takes_value(resolution, option)) {

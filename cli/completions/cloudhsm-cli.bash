@@ -2,14 +2,21 @@
 # bash-completion loads this file automatically once it is installed. You can also source it.
 
 # Splits a line into words as bash does, without expanding anything. Sets 'words' to the result, 'quote' to any
-# unclosed quote character, and 'kept' to the prefix of the last word that bash won't replace.
+# unclosed quote character, and 'kept' to the prefix of the last word that bash won't replace. Redirections are left out
+# of 'words', and 'redirected' is nonempty if the last word is the target of one.
 _localhsm_split() {
 	local line=$1 char word='' begun='' outside='' i
-	words=() quote='' kept=''
+	words=() quote='' kept='' redirected=''
 	for ((i = 0; i < ${#line}; i++)); do
 		char=${line:i:1}
-		if [[ -z $quote && $char == [[:blank:]] ]]; then
-			[[ -z $begun ]] || words+=("$word")
+		if [[ -z $quote && $char == [[:blank:]\<\>] ]]; then
+			# The 2 in "2>" is part of the redirection.
+			[[ $word$char != [0-9\&][\<\>] ]] || begun=''
+			if [[ -n $begun ]]; then
+				[[ -n $redirected ]] || words+=("$word")
+				redirected=''
+			fi
+			[[ $char == [[:blank:]] ]] || redirected=1
 			word='' begun='' kept=''
 			continue
 		fi
@@ -58,15 +65,15 @@ _localhsm_is_ours() {
 }
 
 _localhsm_complete() {
-	local program=${1/#\~\//${HOME-}/} quote kept status candidate note REPLY
+	local program=${1/#\~\//${HOME-}/} quote kept redirected status candidate note REPLY
 	local -a words candidates
 
 	COMPREPLY=()
-	if ! _localhsm_is_ours "$program"; then
+	_localhsm_split "${COMP_LINE:0:COMP_POINT}"
+	if [[ -n $redirected ]] || ! _localhsm_is_ours "$program"; then
 		compopt -o default 2>/dev/null || :
 		return 0
 	fi
-	_localhsm_split "${COMP_LINE:0:COMP_POINT}"
 	mapfile -t candidates < <(set +e; "$program" __describe "${words[@]:1}" 2>/dev/null; echo $?)
 	status=${candidates[-1]}
 	unset 'candidates[-1]'
@@ -87,7 +94,7 @@ _localhsm_complete() {
 		fi
 		COMPREPLY+=("$REPLY")
 	done
-	if [[ ${candidates[0]-} == *= ]]; then
+	if [[ ${candidates[0]-} == *[=/] ]]; then
 		compopt -o nospace 2>/dev/null || :
 	fi
 }

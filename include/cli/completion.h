@@ -23,4 +23,8 @@ const char *completion_value(const void *to, const char *name, size_t index);
  */
 void completion_add_note(void *to, const char *candidate, const char *note);
 
+/* A completion callback that offers file names. An OPTION_PATH doesn't need it, but a list does. */
+void complete_paths(
+    void *app, const char *word, void (*add)(void *to, const char *candidate), void *to);
+
 #endif

@@ -22,6 +22,7 @@ offers 'cloudhsm-cli key wrap ' aes-gcm aes-no-pad aes-pkcs5-pad aes-zero-pad cl
 offers 'cloudhsm-cli quorum ' token-sign
 offers 'cloudhsm-cli quorum h' help
 offers 'cloudhsm-cli key list --max' --max-items
+offers 'cloudhsm-cli key list >keys 2> errors --max' --max-items
 offers 'cloudhsm-cli login --role ' admin crypto-user
 offers 'cloudhsm-cli key generate-asymmetric-pair ml-dsa --mldsa-algorithm ' ML-DSA-44 ML-DSA-65 ML-DSA-87
 offers 'cloudhsm-cli key unwrap aes-gcm --key-type-class e' ec-private

@@ -21,6 +21,7 @@ if [[ $1 != __describe ]]; then
     mv called.new called
     exit
 fi
+[[ ! -e real ]] || exec real/"${0##*/}" "$@"
 word=${!#}
 [[ $2 != --path || $# -eq 2 ]] || exit 3
 while IFS= read -r label; do
@@ -105,6 +106,23 @@ class ShellTest:
                 pass
         self.assertEqual(self.type("cloudhsm-cli --path he\t"), ["--path", "here 'pem' $(touch ran).pem"])
         self.assertEqual(self.type("cloudhsm-cli --path ~/ti\t"), ["--path", self.path("tilde 'pem' #1.pem")])
+
+    def test_real_programs_offer_files(self):
+        os.symlink(lab.BUILD, self.path("real"))
+        os.mkdir(self.path("folder"))
+        with open(self.path("folder/my file"), "w", encoding="utf-8"):
+            pass
+        for line in ("cloudhsm-cli cluster mtls register-trust-anchor --path ",
+                     "cloudhsm-cli cluster mtls register-trust-anchor --path first ",
+                     "localhsm run -- ./", "localhsm run ./", "localhsm drill -- sh -e ", "localhsm translate ",
+                     "localhsm kms create-key --policy file://", "localhsm kms encrypt --plaintext=fileb://",
+                     "localhsm run -- aws kms encrypt --plaintext fileb://~/"):
+            with self.subTest(line):
+                self.assertEqual(self.type(f"{line}fol\tm\t")[-1], line.split(" ")[-1] + "folder/my file")
+        for operator in "> ", ">>", "2> ", "< ":
+            with self.subTest(operator):
+                self.assertEqual(self.type(f"cloudhsm-cli key list {operator}folder/m\t"), ["key", "list"])
+                self.assertEqual(os.listdir(self.path("folder")), ["my file"])
 
 
 class BashTest(ShellTest, unittest.TestCase):

@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "cli/args.h"
+#include "cli/completion.h"
 #include "cli/reply.h"
 #include "commands/cloudhsm-cli/app.h"
 #include "commands/cloudhsm-cli/key/reply.h"
@@ -51,6 +52,7 @@ static const struct option_spec register_options[] = {
 	{
 	    .name = "path",
 	    .type = OPTION_LIST,
+	    .complete = complete_paths,
 	    .help = "PEM file that contains the trust anchor. If you specify several files, they "
 		    "are combined in order into one certificate chain",
 	    .flags = OPTION_REQUIRED,
