@@ -2,6 +2,7 @@
  * command. */
 #include "cli/shell.h"
 
+#include "base/files.h"
 #include "base/guess.h"
 #include "base/hints.h"
 #include "base/leniency.h"
@@ -205,6 +206,34 @@ static int show_version(struct shell *shell)
 	return status;
 }
 
+static int check_written_path(const char *path, struct error *err)
+{
+	if (!path || !path_belongs_to_estate(path))
+		return 0;
+	error_raise(err, ERR_FILE_WRITE, path, "This path is reserved for the estate's own files");
+	error_advise(err, "Writing there could destroy the estate. Specify another path.");
+	return ERR_FILE_WRITE;
+}
+
+/* Rejects an output option that would overwrite an estate, before the command has any effect. */
+static int check_written_paths(const struct args *args, struct error *err)
+{
+	int rc = 0;
+
+	for (unsigned i = 0; rc == 0 && i < table_option_count(args->command); i++) {
+		size_t count;
+		const char *const *paths = args_list(args, i, &count);
+
+		if ((table_option(args->command, i)->flags & OPTION_WRITTEN) == 0)
+			continue;
+		if (count == 0)
+			rc = check_written_path(args_text(args, i), err);
+		for (size_t j = 0; rc == 0 && j < count; j++)
+			rc = check_written_path(paths[j], err);
+	}
+	return rc;
+}
+
 /* Check, prepare, run, finish; the answer is in reply. */
 static int carry_out(struct shell *shell, const struct answer_format *format,
     const struct words *words, const struct parsed *parsed, struct reply *reply, struct error *err)
@@ -218,6 +247,8 @@ static int carry_out(struct shell *shell, const struct answer_format *format,
 		rc = args_check_output_variable(args, err);
 	if (rc == 0 && command->check)
 		rc = command->check(args, err);
+	if (rc == 0)
+		rc = check_written_paths(args, err);
 	if (rc == 0 && format->begin)
 		rc = format->begin(args, reply, err);
 	if (rc != 0)

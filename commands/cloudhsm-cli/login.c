@@ -111,7 +111,7 @@ static const struct option_spec mfa_options[] = {
 	    .name = "token",
 	    .type = OPTION_PATH,
 	    .help = "File to write the unsigned tokens to, one for each HSM",
-	    .flags = OPTION_REQUIRED,
+	    .flags = OPTION_REQUIRED | OPTION_WRITTEN,
 	},
 };
 

@@ -21,6 +21,7 @@ enum option { OPT_FILE };
 static const struct option_spec options[] = {
     [OPT_FILE] = {.name = "file",
 	.type = OPTION_PATH,
+	.flags = OPTION_WRITTEN,
 	.metavar = "FILE",
 	.help = "Save the report in this file instead of a new file in /tmp. AWS's jce_info might "
 		"not have this option"},
@@ -31,8 +32,8 @@ static int save(
 {
 	const struct host *host = context->app;
 	struct bytes line = BYTES_INIT;
-	int rc = file_write(
-	    path, text->data, text->len, S_IRUSR | S_IWUSR, home_owner(&host->home), err);
+	int rc = file_write(path, text->data, text->len, S_IRUSR | S_IWUSR | FILE_ALLOW_IN_PLACE,
+	    home_owner(&host->home), err);
 
 	bytes_append_format(&line, "%s\n", path);
 	if (rc == 0)

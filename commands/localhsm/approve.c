@@ -22,7 +22,7 @@ static const struct option_spec options[] = {
     [OPT_FILE] = {.type = OPTION_PATH,
 	.metavar = "FILE",
 	.help = "The token file that cloudhsm-cli generated",
-	.flags = OPTION_POSITIONAL | OPTION_IN_USAGE},
+	.flags = OPTION_POSITIONAL | OPTION_IN_USAGE | OPTION_WRITTEN},
     [OPT_AS] = {.name = "as",
 	.type = OPTION_LIST,
 	.metavar = "NAME",

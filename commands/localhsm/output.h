@@ -53,7 +53,8 @@ extern const char *const output_text_aliases[];
 /* 'extensions' lists the file name extensions of the command's formats, for the help. */
 #define SAVE_OPTION(extensions)                                                                    \
 	{                                                                                          \
-		.name = "save", .type = OPTION_PATH, .metavar = "FILE", .flags = OPTION_REPEATS,   \
+		.name = "save", .type = OPTION_PATH, .metavar = "FILE",                            \
+		.flags = OPTION_REPEATS | OPTION_WRITTEN,                                          \
 		.help = "Also write the report to this file, whose extension selects the "         \
 			"format: " extensions ". You can repeat this option"                       \
 	}

@@ -140,6 +140,7 @@ static const struct option_spec options[] = {
 		"on that user"},
     [OPT_RUNBOOK] = {.name = "runbook",
 	.type = OPTION_PATH,
+	.flags = OPTION_WRITTEN,
 	.metavar = "DIR",
 	.help = "The directory in which to create the runbook (" RUNBOOK_SCRIPT
 		"). The command also saves the plan (" RUNBOOK_PLAN ") and the " RUNBOOK_COLLECT

@@ -23,7 +23,7 @@ static const struct option_spec options[] = {
     [OPT_INVITATION] = {.name = "invitation",
 	.type = OPTION_PATH,
 	.metavar = "FILE",
-	.flags = OPTION_REQUIRED,
+	.flags = OPTION_REQUIRED | OPTION_WRITTEN,
 	.help = "The path of the invitation file to create. Other hosts pass this file to "
 		"'localhsm join'"},
     [OPT_NAME] = {.name = "name",

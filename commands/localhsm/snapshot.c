@@ -20,7 +20,7 @@ static const struct option_spec save_options[] = {
     [OPT_FILE] = {.type = OPTION_PATH,
 	.metavar = "FILE",
 	.help = "The snapshot file to create",
-	.flags = OPTION_POSITIONAL | OPTION_REQUIRED},
+	.flags = OPTION_POSITIONAL | OPTION_REQUIRED | OPTION_WRITTEN},
     [OPT_REPLACE] = {.name = "replace",
 	.type = OPTION_FLAG,
 	.help = "Overwrite the file if it already exists"},

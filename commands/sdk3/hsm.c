@@ -117,7 +117,7 @@ int sdk3_save_certificate(
 	int rc = hsm_get_certificate(connection, (enum hsm_certificate)choice, &pem, err);
 
 	if (rc == 0)
-		rc = file_write(path, pem.data, pem.len, 0666, NULL, err);
+		rc = file_write(path, pem.data, pem.len, 0666 | FILE_ALLOW_IN_PLACE, NULL, err);
 	bytes_done(&pem);
 	if (rc == 0 && (choice == HSM_MANUFACTURER_ROOT || choice == HSM_MANUFACTURER_HARDWARE))
 		guess_record(GUESS_CMU_CERTIFICATES);

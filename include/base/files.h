@@ -95,8 +95,18 @@ MUST_CHECK int file_write(const char *path, const void *data, size_t len, mode_t
  */
 #define FILE_KEEP_ACCESS ((mode_t)1 << 16)
 /*
+ * Add this flag to 'mode' for the output of a tool that imitates AWS's. Two kinds of existing file
+ * are then written in place, and not atomically: an empty file that this user owns, which the
+ * calling program might have open, and a bind-mounted file. Such a file gets the mode of a new file
+ * where possible. The process must be single-threaded, because its umask changes briefly.
+ */
+#define FILE_ALLOW_IN_PLACE ((mode_t)1 << 17)
+/* Add this flag to 'mode' to keep a new file from the group, even in a shared directory. */
+#define FILE_NEVER_SHARE ((mode_t)1 << 18)
+/*
  * Deletes the file that file_write() would replace, or else tries to empty it. Leaves a special
- * file alone, even /dev/stdout if it is redirected to a regular file.
+ * file alone, even /dev/stdout if it is redirected to a regular file. Also leaves read-only files
+ * and an estate's own files alone.
  */
 void file_discard(const char *path);
 
@@ -187,6 +197,10 @@ char *path_join(const char *dir, const char *name);
  * outside 'dir'. 'dir' may end in a slash.
  */
 const char *path_within(const char *dir, const char *path);
+/* Returns true if a write to 'path' would end up below 'dir', after following symbolic links. */
+bool path_resolves_within(const char *dir, const char *path);
+/* Returns true if a write to 'path' would create or replace one of any estate's own files. */
+bool path_belongs_to_estate(const char *path);
 /*
  * Returns true for paths such as /dev/stdin and /proc/self/fd/3, which won't refer to the same file
  * in a later command.

@@ -95,6 +95,8 @@ enum option_flag {
 	 * and the command's 'section' should list them in the man page.
 	 */
 	OPTION_MANY_CHOICES = 1U << 14,
+	/* The command writes to this path, so it must not be one of an estate's own files. */
+	OPTION_WRITTEN = 1U << 15,
 };
 
 /* One accepted value of an OPTION_ENUM. args_choice() returns the index of the selected value. */

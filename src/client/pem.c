@@ -206,7 +206,7 @@ int pem_write_private_key(const char *path, const struct secret *der, struct err
 	int rc = crypto_private_to_pem(der, &pem, err);
 
 	if (rc == 0)
-		rc = file_write(path, pem.data, pem.len, 0600, NULL, err);
+		rc = file_write(path, pem.data, pem.len, 0600 | FILE_ALLOW_IN_PLACE, NULL, err);
 	secret_done(&pem);
 	return rc;
 }

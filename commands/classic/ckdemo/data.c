@@ -26,7 +26,8 @@ int demo_read_files(struct form *form, const char *path, struct error *err)
 int demo_save(const struct demo *demo, const struct form *form, const char *what, const char *path,
     struct error *err)
 {
-	int rc = file_write(path, bytes_text(&form->out), form->out.len, 0600, NULL, err);
+	int rc = file_write(
+	    path, bytes_text(&form->out), form->out.len, 0600 | FILE_ALLOW_IN_PLACE, NULL, err);
 
 	if (rc == 0)
 		reply_print(demo->reply, "%s was saved in file %s\n", what, path);

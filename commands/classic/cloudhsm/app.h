@@ -42,6 +42,8 @@ struct tool_action {
 /* clang-format off */
 #define TEXT(letter, word, what, text, more) \
 	{.name = (word), .short_name = (letter), .type = OPTION_STRING, .metavar = (what), .help = (text), .flags = (more)}
+#define DIRECTORY(letter, word, text) \
+	{.name = (word), .short_name = (letter), .type = OPTION_PATH, .metavar = "DIRECTORY", .help = (text), .flags = OPTION_WRITTEN}
 #define ARN(letter, word, text) TEXT(letter, word, "ARN", "ARN of " text, OPTION_REQUIRED)
 #define REQUIRED_OPTION(letter, word, kind, text) \
 	{.name = (word), .short_name = (letter), .type = (kind), .help = (text), .flags = OPTION_REQUIRED}

@@ -126,8 +126,8 @@ static int write_files(struct tool *tool, const struct json *config)
 		const char *text = json_string(json_member(config, files[i].field));
 
 		paths[i] = path_join(directory_of(tool, i), files[i].name);
-		rc = paths[i] ? file_draft_make(
-				    paths[i], text, strlen(text), 0666, NULL, &drafts[i], tool->err)
+		rc = paths[i] ? file_draft_make(paths[i], text, strlen(text),
+				    0666 | FILE_ALLOW_IN_PLACE, NULL, &drafts[i], tool->err)
 			      : error_raise(tool->err, ERR_MEMORY);
 	}
 	for (size_t i = 0; i < ARRAY_LENGTH(files); i++) {
@@ -183,9 +183,7 @@ const struct command tool_get_configuration = {
 	"Writes the files Chrystoki.conf and CAFile.pem. The simulated ckdemo and cmu don't need "
 	"these files. They automatically find the partitions that are assigned to the client.",
     OPTIONS_OF(CLIENT_ARN, REQUIRED_OPTION('G', "hapg-arns", OPTION_LIST, "ARNs of the groups"),
-	TEXT('f', "cert-directory", "DIRECTORY", "Directory for CAFile.pem", OPTION_NOT_EMPTY),
-	TEXT(
-	    'F', "config-directory", "DIRECTORY", "Directory for Chrystoki.conf", OPTION_NOT_EMPTY),
-	COMMON_OPTIONS),
+	DIRECTORY('f', "cert-directory", "Directory for CAFile.pem"),
+	DIRECTORY('F', "config-directory", "Directory for Chrystoki.conf"), COMMON_OPTIONS),
     ACTION(get_configuration),
 };

@@ -29,7 +29,8 @@ static int end_listing(struct cmu_call *call, int rc, struct listing *listing)
 	if (rc == 0 && bytes_failed(&listing->text))
 		rc = error_raise(call->err, ERR_MEMORY);
 	if (rc == 0 && path)
-		rc = file_write(path, listing->text.data, listing->text.len, 0666, NULL, call->err);
+		rc = file_write(path, listing->text.data, listing->text.len,
+		    0666 | FILE_ALLOW_IN_PLACE, NULL, call->err);
 	else if (rc == 0)
 		reply_print_lines(call->reply, bytes_text(&listing->text));
 	bytes_done(&listing->text);
@@ -124,7 +125,7 @@ const struct command cmu_list = {
 static const struct option_spec get_options[] = {
     HANDLE,
     TEXT("attributes", "names", "attributes to show, separated by commas; all if omitted"),
-    VALUE("outputFile", OPTION_PATH, "file", "file to write them to", 0),
+    VALUE("outputFile", OPTION_PATH, "file", "file to write them to", OPTION_WRITTEN),
     LOGIN,
 };
 const struct command cmu_get_attribute = {

@@ -98,7 +98,7 @@ static int export_object(struct cmu_call *call)
 		    x509_write_pem(wants_key ? "PUBLIC KEY" : "CERTIFICATE", &der, &pem, call->err);
 	if (rc == 0)
 		rc = file_write(args_text_by_name(call->args, "outputFile"), out->data, out->len,
-		    0666, NULL, call->err);
+		    0666 | FILE_ALLOW_IN_PLACE, NULL, call->err);
 	bytes_done(&der);
 	bytes_done(&pem);
 	return rc;
@@ -123,7 +123,7 @@ const struct command cmu_import = {
 
 static const struct option_spec export_options[] = {
     HANDLE,
-    VALUE("outputFile", OPTION_PATH, "file", "file to write", OPTION_REQUIRED),
+    VALUE("outputFile", OPTION_PATH, "file", "file to write", OPTION_REQUIRED | OPTION_WRITTEN),
     FLAG("key", "exports a public key instead of a certificate"),
     FLAG("binary", "writes DER instead of PEM"),
     LOGIN,

@@ -14,7 +14,7 @@
 #include "localhsm/key.h"
 
 /* What it holds is public: a reference is of no use without a login. */
-#define FILE_MODE 0644
+#define FILE_MODE (0644 | FILE_ALLOW_IN_PLACE)
 
 enum option { OPT_CLUSTER_ID, OPT_ENCODING, OPT_PATH, OPT_FILTER };
 enum encoding { REFERENCE_PEM, PEM, CLOUDHSM_REFERENCE_PEM };
@@ -41,7 +41,7 @@ static const struct option_spec options[] = {
 	    .name = "path",
 	    .type = OPTION_PATH,
 	    .help = "File to write. An existing file is replaced",
-	    .flags = OPTION_REQUIRED,
+	    .flags = OPTION_REQUIRED | OPTION_WRITTEN,
 	},
     [OPT_FILTER] = FILTER_OPTION("filter", "the key to write to the file", OPTION_REQUIRED),
 };
@@ -113,7 +113,8 @@ const struct command command_key_generate_file = {
 	"key. It contains a DER SEQUENCE of the version number 1, the key reference, and the "
 	"SubjectPublicKeyInfo. AWS doesn't document either reference format, so localhsm's files "
 	"may differ from AWS's.\n\n"
-	"The file is written atomically, and replaces any existing file. Its mode is 0644, "
+	"An existing file is replaced atomically, except that an empty file of your own or a "
+	"bind-mounted file is written in place. The file's mode is 0644, "
 	"modified by your umask. The Windows-only encoding ksp-key-reference isn't supported.",
     OPTIONS(options),
     EXAMPLES({

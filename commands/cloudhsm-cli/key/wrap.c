@@ -26,7 +26,7 @@ enum key_wrap_option {
 
 #define WRAPPED_PATH_OPTION                                                                        \
 	{                                                                                          \
-		.name = "path", .type = OPTION_PATH,                                               \
+		.name = "path", .type = OPTION_PATH, .flags = OPTION_WRITTEN,                      \
 		.help = "File to write the wrapped key to, in binary. If omitted, the output "     \
 			"contains the wrapped key in base64",                                      \
 	}
@@ -61,7 +61,7 @@ enum key_wrap_option {
 
 /* What it holds is of use to nobody without the unwrapping key, but nobody else's business either.
  */
-#define FILE_MODE 0600
+#define FILE_MODE (0600 | FILE_ALLOW_IN_PLACE)
 
 static const struct reply_node key_wrap_reply = OBJECT_OF({
     {.name = "payload_key_reference", .type = REPLY_STRING},

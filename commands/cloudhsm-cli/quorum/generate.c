@@ -39,7 +39,7 @@ static const struct option_spec options[] = {
 	    .name = "token",
 	    .type = OPTION_PATH,
 	    .help = "File to write the unsigned token to",
-	    .flags = OPTION_REQUIRED,
+	    .flags = OPTION_REQUIRED | OPTION_WRITTEN,
 	},
     [OPT_FILTER] = FILTER_OPTION("filter", "the key for a key-usage or key-management token", 0),
 };

@@ -42,6 +42,7 @@ static const struct option_spec options[] = {
 	{
 	    .name = "token",
 	    .type = OPTION_PATH,
+	    .flags = OPTION_WRITTEN,
 	    .help = "File to write the unsigned tokens to, one for each HSM",
 	    .one_of = ONE_OF_CHANGES,
 	},

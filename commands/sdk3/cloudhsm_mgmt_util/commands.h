@@ -18,7 +18,8 @@
 #define CMU_USER_ID CMU_NUMBER("user id", "specifies the user, as listUsers shows it")
 #define CMU_USER_NAME CMU_REQUIRED(OPTION_STRING, "user name", "specifies the user")
 #define CMU_SERVICE CMU_CHOICE("service", "specifies the service", sdk3_services, SDK3_CO_SERVICES)
-#define CMU_OUTPUT CMU_OPTIONAL(OPTION_PATH, "output file", "writes the output to this file")
+#define CMU_OUTPUT                                                                                 \
+	CMU_OPTIONAL(OPTION_PATH, "output file", "writes the output to this file") | OPTION_WRITTEN
 
 extern const struct command cmu_start;
 #define COMMAND(name) extern const struct command name;

@@ -175,7 +175,8 @@ int cmu_for_each_server_to(struct cmu_call *call, const char *path, struct error
 			rc = cmu_print_output(call->reply, &call->out, err);
 	}
 	if (rc == 0 && path && call->succeeded > 0)
-		rc = file_write(path, call->out.data, call->out.len, 0666, NULL, err);
+		rc = file_write(
+		    path, call->out.data, call->out.len, 0666 | FILE_ALLOW_IN_PLACE, NULL, err);
 	bytes_done(&call->out);
 	if (rc == ERR_NO_ANSWER && first.code != ERR_OK)
 		error_advise(

@@ -67,7 +67,8 @@ const struct command cmu_get_partition_info = {
 enum { OPT_FILE, OPT_CERTIFICATE };
 
 static const struct option_spec cert_options[] = {
-    [OPT_FILE] = {CMU_REQUIRED(OPTION_PATH, "file", "specifies the file to write")},
+    [OPT_FILE] = {CMU_REQUIRED(OPTION_PATH, "file", "specifies the file to write") |
+		  OPTION_WRITTEN},
     [OPT_CERTIFICATE] = {CMU_CHOICE(
 	"certificate type", "specifies the certificate", sdk3_certificates, SDK3_CERTIFICATES)},
 };

@@ -20,6 +20,7 @@ static const struct option_spec options[] = {
     [OPT_HIDDEN] = {.name = "hpswd", .help = "asks for the password, and hides it", .one_of = 1},
     [OPT_2FA] = {.name = "2fa",
 	.type = OPTION_PATH,
+	.flags = OPTION_WRITTEN,
 	.metavar = "authdata",
 	.help = "writes the digests of two-factor authentication to this file"},
 };

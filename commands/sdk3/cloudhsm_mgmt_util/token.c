@@ -11,7 +11,8 @@ enum { OPT_SERVICE, OPT_NAME, OPT_FILE };
 static const struct option_spec get_options[] = {
     [OPT_SERVICE] = {CMU_SERVICE},
     [OPT_NAME] = {CMU_USER_NAME},
-    [OPT_FILE] = {CMU_REQUIRED(OPTION_PATH, "token file", "specifies the file to write")},
+    [OPT_FILE] = {CMU_REQUIRED(OPTION_PATH, "token file", "specifies the file to write") |
+		  OPTION_WRITTEN},
 };
 
 static int get_token(struct cmu_call *call, struct error *err)
@@ -40,7 +41,8 @@ static int run_get(struct command_context *context, const struct args *args, str
     struct error *err)
 {
 	struct file_draft *file = NULL;
-	int rc = file_draft_begin(args_text(args, OPT_FILE), 0600, NULL, &file, err);
+	int rc = file_draft_begin(
+	    args_text(args, OPT_FILE), 0600 | FILE_ALLOW_IN_PLACE, NULL, &file, err);
 	struct cmu_call call = {context->app, args, reply, file};
 
 	if (rc != 0)

@@ -248,7 +248,8 @@ static int export_secret(struct command_context *context, const struct args *arg
 	int rc = export_clear(app, args, KEY_CLASS_SECRET, &material, reply, err);
 
 	if (rc == 0)
-		rc = file_write(path, material.data, material.len, 0600, NULL, err);
+		rc = file_write(
+		    path, material.data, material.len, 0600 | FILE_ALLOW_IN_PLACE, NULL, err);
 	if (rc == 0)
 		reply_print(reply, "\n%s written to file \"%s\"\n",
 		    kmu_dialect_text(app, "Wrapped Symmetric Key"), path);
@@ -310,7 +311,8 @@ static int aes_wrap(struct command_context *context, const struct args *args, st
 	 * Write the output file even if the HSM rejected the request, because AWS's key_mgmt_util
 	 * leaves an empty file in that case.
 	 */
-	if (sdk3_code_of(rc) && file_write(path, secret_text(&out), out.len, 0600, NULL, err) != 0)
+	if (sdk3_code_of(rc) && file_write(path, secret_text(&out), out.len,
+				    0600 | FILE_ALLOW_IN_PLACE, NULL, err) != 0)
 		rc = (int)err->code;
 	if (rc == 0) {
 		print_result(reply, &out, path);
@@ -328,7 +330,7 @@ static const struct option_spec aes_wrap_options[] = {
     IN_OPTION("the data"),
     HANDLE_OPTION("w", "the AES wrapping key"),
     IV_OPTION,
-    FILE_OPTION("out", "the file to write the result to", 0),
+    FILE_OPTION("out", "the file to write the result to", OPTION_WRITTEN),
 };
 
 const struct command kmu_aes_wrap = {

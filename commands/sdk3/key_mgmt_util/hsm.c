@@ -104,7 +104,7 @@ static int get_cert(struct command_context *context, const struct args *args, st
 }
 
 static const struct option_spec cert_options[] = {
-    FILE_OPTION("f", "the file to write the certificate to", OPTION_REQUIRED),
+    FILE_OPTION("f", "the file to write the certificate to", OPTION_REQUIRED | OPTION_WRITTEN),
     CHOICE_OPTION("s", "certificate type", "the certificate", sdk3_certificates, OPTION_REQUIRED),
 };
 

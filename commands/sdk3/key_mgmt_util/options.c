@@ -99,7 +99,7 @@ int kmu_check_output(const char *path, struct error *err)
 	 */
 	if (stat(path, &status) == 0 && S_ISFIFO(status.st_mode))
 		return 0;
-	rc = file_draft_make(path, "", 0, 0600, NULL, &draft, err);
+	rc = file_draft_make(path, "", 0, 0600 | FILE_ALLOW_IN_PLACE, NULL, &draft, err);
 	if (rc == 0)
 		file_draft_drop(draft);
 	return rc;
@@ -107,7 +107,8 @@ int kmu_check_output(const char *path, struct error *err)
 
 int kmu_write(const struct args *args, const struct bytes *data, struct error *err)
 {
-	return file_write(args_text_by_name(args, "out"), data->data, data->len, 0666, NULL, err);
+	return file_write(args_text_by_name(args, "out"), data->data, data->len,
+	    0666 | FILE_ALLOW_IN_PLACE, NULL, err);
 }
 
 static int add_user(

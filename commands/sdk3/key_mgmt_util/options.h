@@ -22,7 +22,7 @@
 #define HANDLE_OPTION(word, text) \
 	NUMBER_OPTION(word, "key handle", "the handle of " text, 0, UINT64_MAX, OPTION_REQUIRED)
 #define IN_OPTION(text) FILE_OPTION("f", "the file with " text, OPTION_REQUIRED)
-#define OUT_OPTION(text) FILE_OPTION("out", "the file to write " text " to", OPTION_REQUIRED)
+#define OUT_OPTION(text) FILE_OPTION("out", "the file to write " text " to", OPTION_REQUIRED | OPTION_WRITTEN)
 
 /* The following options belong to the commands that create keys. See new-key.h. */
 #define SERVER_OPTIONS \

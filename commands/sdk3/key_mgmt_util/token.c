@@ -37,7 +37,8 @@ static int get_token(struct command_context *context, const struct args *args, s
 
 	guess_record(GUESS_KMU_TOKENS);
 	if (rc == 0)
-		rc = file_draft_begin(args_text_by_name(args, "out"), 0600, NULL, &file, err);
+		rc = file_draft_begin(
+		    args_text_by_name(args, "out"), 0600 | FILE_ALLOW_IN_PLACE, NULL, &file, err);
 	if (rc == 0)
 		rc = make_token(app->connection, args, file, &token, err);
 	if (rc != 0)

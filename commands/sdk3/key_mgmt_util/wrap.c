@@ -41,7 +41,7 @@ static const enum hash_function hashes[] = {
 	FILE_OPTION("aad", "the file with the additional data of GCM", 0), \
 	FLAG_OPTION("noheader", "omits the header with the attributes of the key"), \
 	IV_OPTION, \
-	FILE_OPTION("iv_file", "the file for the IV of AES_GCM", 0), \
+	FILE_OPTION("iv_file", "the file for the IV of AES_GCM", OPTION_WRITTEN), \
 	NUMBER_OPTION("tag_size", "bytes", "the size of the tag of GCM, by default 16", \
 	    WRAP_TAG_BITS_MIN / 8, WRAP_TAG_BITS_MAX / 8, 0)
 /* clang-format on */
@@ -147,7 +147,8 @@ static int draft(
 {
 	if (bytes_failed(data))
 		return error_raise(err, ERR_MEMORY);
-	return file_draft_make(path, data->data, data->len, 0666, NULL, created, err);
+	return file_draft_make(
+	    path, data->data, data->len, 0666 | FILE_ALLOW_IN_PLACE, NULL, created, err);
 }
 
 static int draft_files(void *context, const struct wrapped_key *wrapped, struct error *err)

@@ -17,6 +17,9 @@ int file_raise_errno(struct error *err, enum error_code code, const char *path, 
 /* Closes a descriptor and preserves errno. Does nothing if 'fd' is -1. */
 void file_close_quietly(int fd);
 
+/* Writes the whole buffer, retrying after partial writes. Returns 0, or -1 with errno set. */
+int file_write_all(int fd, const void *data, size_t len);
+
 /* Returns N if the path is /dev/fd/N or /proc/self/fd/N, and otherwise -1. */
 int file_descriptor_named(const char *path);
 
@@ -54,5 +57,16 @@ char *file_temporary_name(const char *target);
 int file_temporary_open(const char *target, mode_t mode, char **name);
 /* Removes temporary files that killed processes left in the same directory as 'target'. */
 void file_temporary_sweep(const char *target);
+
+/* Opens 'target' for writing if FILE_ALLOW_IN_PLACE applies to it. Otherwise returns -1. */
+int file_in_place_open(const char *target);
+/* Reserves disk space without changing the contents. Returns 0, or -1 with errno set. */
+int file_in_place_reserve(int fd, size_t len);
+/* Gives the file the mode that a new file would get, if this user may change the mode. */
+void file_in_place_set_mode(int fd, const char *target, mode_t mode);
+/*
+ * Overwrites the contents. Returns 0, or -1 with errno set. A failure leaves an empty file empty.
+ */
+int file_in_place_write(int fd, const void *data, size_t len);
 
 #endif

@@ -6,13 +6,16 @@
 
 #include "base/error.h"
 #include "base/files/private.h"
+#include "base/secret.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -35,10 +38,13 @@ struct file_draft {
 	 */
 	const void *data;
 	size_t len;
+	/* True if 'fd' is the target itself. The data then waits in 'pending' until commit(). */
+	bool is_in_place;
+	struct secret pending;
+	mode_t mode;
 };
 
-/* Writes the whole buffer, retrying after partial writes. Returns 0, or -1 with errno set. */
-static int write_all(int fd, const void *data, size_t len)
+int file_write_all(int fd, const void *data, size_t len)
 {
 	const unsigned char *from = data;
 
@@ -89,7 +95,7 @@ static void proc_path_of(int fd, char proc_path[PROC_PATH_SIZE])
 static int open_unnamed(const char *target, mode_t mode)
 {
 	char *dir = file_directory(target);
-	int fd = dir ? open(dir, O_WRONLY | O_TMPFILE | O_CLOEXEC, mode) : -1;
+	int fd = dir ? open(dir, O_RDWR | O_TMPFILE | O_CLOEXEC, mode) : -1;
 	char proc_path[PROC_PATH_SIZE];
 
 	free(dir);
@@ -154,6 +160,11 @@ static int open_draft(struct file_draft *draft, mode_t mode, const struct file_o
 		return -1;
 	if (exists && !S_ISREG(status.st_mode))
 		return open_direct(draft);
+	draft->mode = mode;
+	draft->fd = exists && (mode & FILE_ALLOW_IN_PLACE) ? file_in_place_open(draft->target) : -1;
+	draft->is_in_place = draft->fd >= 0;
+	if (draft->is_in_place)
+		return 0;
 	/* Check write permission explicitly, because rename() would replace a read-only file. */
 	if (exists &&
 	    (access(draft->target, W_OK) != 0 || !can_be_replaced(draft->target, &status)))
@@ -166,7 +177,8 @@ static int open_draft(struct file_draft *draft, mode_t mode, const struct file_o
 		return -1;
 	if (exists)
 		keep_access(draft->fd, &status, mode, owner);
-	file_share(draft->fd, draft->target);
+	if (!(mode & FILE_NEVER_SHARE))
+		file_share(draft->fd, draft->target);
 	return 0;
 }
 
@@ -178,6 +190,7 @@ void file_draft_drop(struct file_draft *draft)
 		unlink(draft->name);
 	if (draft->fd >= 0)
 		close(draft->fd);
+	secret_done(&draft->pending);
 	free(draft->name);
 	free(draft->target);
 	free(draft->path);
@@ -213,7 +226,11 @@ int file_draft_begin(const char *path, mode_t mode, const struct file_owner *own
 
 int file_draft_append(struct file_draft *draft, const void *data, size_t len, struct error *err)
 {
-	return write_all(draft->fd, data, len) == 0 ? 0 : fail(draft, err);
+	if (!draft->is_in_place)
+		return file_write_all(draft->fd, data, len) == 0 ? 0 : fail(draft, err);
+	if (secret_append(&draft->pending, data, len) != 0)
+		return error_raise(err, ERR_MEMORY);
+	return file_in_place_reserve(draft->fd, draft->pending.len) == 0 ? 0 : fail(draft, err);
 }
 
 /* Syncs the temporary file to disk. Special files, such as FIFOs, aren't synced. */
@@ -301,29 +318,90 @@ static int replace(struct file_draft *draft)
 	return rc;
 }
 
+/* Returns true if this errno value of link() means that the file system has no hard links. */
+static bool means_no_links(int number)
+{
+	return number == EPERM || number == EOPNOTSUPP || number == ENOSYS;
+}
+
+/* Copies an unnamed file to a named temporary file. Returns 0, or -1 with errno set. */
+static int copy_to_temporary(struct file_draft *draft)
+{
+	const int unnamed = draft->fd;
+	struct stat status;
+	ssize_t copied;
+	off_t offset = 0;
+	int named;
+
+	if (fstat(unnamed, &status) != 0)
+		return -1;
+	named = file_temporary_open(draft->target, S_IRUSR | S_IWUSR, &draft->name);
+	if (named < 0)
+		return -1;
+	keep_access(named, &status, FILE_KEEP_ACCESS, NULL);
+	do
+		copied = sendfile(named, unnamed, &offset, (size_t)status.st_size);
+	while (copied > 0);
+	file_close_quietly(unnamed);
+	draft->fd = named;
+	return copied == 0 ? fsync(named) : -1;
+}
+
+/*
+ * Gives a named temporary file the target's name, which must not exist yet. Returns 0, or -1 with
+ * errno set.
+ */
+static int create_target(struct file_draft *draft)
+{
+	if (link(draft->name, draft->target) == 0)
+		return 0;
+	if (!means_no_links(errno))
+		return -1;
+	if (renameat2(AT_FDCWD, draft->name, AT_FDCWD, draft->target, RENAME_NOREPLACE) == 0) {
+		free(draft->name);
+		draft->name = NULL;
+		return 0;
+	}
+	/* Some FUSE file systems support neither call, so the check can't be atomic there. */
+	if (!file_exists(draft->target))
+		return replace(draft);
+	errno = EEXIST;
+	return -1;
+}
+
+/* Moves the temporary file to the target path. Returns 0, or -1 with errno set. */
+static int move_to_target(struct file_draft *draft, bool replacing)
+{
+	if (!draft->name) {
+		/* An unnamed file can be linked directly, unless the target already exists. */
+		if (link_as(draft->fd, draft->target) == 0 || (replacing && replace(draft) == 0))
+			return 0;
+		if (draft->name || !means_no_links(errno) || copy_to_temporary(draft) != 0)
+			return -1;
+	}
+	return replacing ? replace(draft) : create_target(draft);
+}
+
 /* Makes the new contents visible at the target path. Returns 0, or -1 with errno set. */
 static int commit(struct file_draft *draft, bool replacing)
 {
 	int rc;
 
 	if (draft->is_direct) {
-		rc = write_all(draft->fd, draft->data, draft->len);
+		rc = file_write_all(draft->fd, draft->data, draft->len);
 		if (rc == 0) {
 			rc = close(draft->fd);
 			draft->fd = -1;
 		}
 		return rc;
 	}
-	/*
-	 * An unnamed (O_TMPFILE) file can be linked directly to the target path. If the target
-	 * already exists, the link fails, and replace() is used if overwriting is allowed.
-	 */
-	if (!draft->name)
-		rc = link_as(draft->fd, draft->target);
-	else
-		rc = replacing ? -1 : link(draft->name, draft->target);
-	if (rc != 0 && replacing)
-		rc = replace(draft);
+	if (draft->is_in_place) {
+		assert(replacing);
+		if (!(draft->mode & FILE_KEEP_ACCESS))
+			file_in_place_set_mode(draft->fd, draft->target, draft->mode);
+		return file_in_place_write(draft->fd, draft->pending.data, draft->pending.len);
+	}
+	rc = move_to_target(draft, replacing);
 	if (rc == 0)
 		file_sync_directory(draft->target);
 	return rc;
@@ -353,7 +431,8 @@ void file_discard(const char *path)
 	struct stat status;
 
 	if (target && file_descriptor_named(target) < 0 && stat(target, &status) == 0 &&
-	    S_ISREG(status.st_mode) && unlink(target) != 0)
+	    S_ISREG(status.st_mode) && access(target, W_OK) == 0 && !path_belongs_to_estate(path) &&
+	    unlink(target) != 0)
 		(void)!truncate(target, 0);
 	free(target);
 }

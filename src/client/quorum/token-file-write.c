@@ -10,7 +10,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#define MODE 0600
+#define MODE (0600 | FILE_ALLOW_IN_PLACE)
 #define INDENT 2
 
 static const char *const services[QUORUM_SERVICES] = {

@@ -48,7 +48,8 @@ int authdata_write(
 	bytes_append_text(&text, "\n    ]\n}\n");
 	if (rc == 0)
 		rc = bytes_failed(&text) ? error_raise(err, ERR_MEMORY)
-					 : file_write(path, text.data, text.len, 0600, NULL, err);
+					 : file_write(path, text.data, text.len,
+					       0600 | FILE_ALLOW_IN_PLACE, NULL, err);
 	bytes_done(&text);
 	return rc;
 }

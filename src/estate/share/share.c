@@ -19,10 +19,9 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
-#define INVITATION_MODE 0600
+#define INVITATION_MODE (0600 | FILE_NEVER_SHARE)
 
 struct sharing {
 	struct secret signing_keys; /* The users' packed signing keys, for the snapshot. */
@@ -153,7 +152,8 @@ static int save_snapshot(
 	path = choose_snapshot_path(request);
 	if (!path)
 		return error_raise(err, ERR_MEMORY);
-	rc = snapshot_write(path, false, request->owner, key, image, &sharing->signing_keys, err);
+	rc = snapshot_write(
+	    request->home, path, false, request->owner, key, image, &sharing->signing_keys, err);
 	if (rc == 0)
 		sharing->snapshot = path;
 	else
@@ -227,9 +227,7 @@ static int draft_invitation(struct sharing *sharing, struct error *err)
 
 static int commit_invitation(struct sharing *sharing, struct error *err)
 {
-	const char *path = sharing->request->invitation;
 	struct error cause = ERROR_INIT;
-	struct stat status;
 	int rc = file_draft_end(sharing->draft, sharing->overwrites, &cause);
 
 	sharing->draft = NULL;
@@ -238,12 +236,6 @@ static int commit_invitation(struct sharing *sharing, struct error *err)
 		    "The estate is now shared, but the invitation file couldn't be written: %s. To "
 		    "write it, run 'localhsm share --invitation FILE'",
 		    cause.text);
-	/*
-	 * The file contains secrets, so remove any group permissions that it inherited from a
-	 * shared directory.
-	 */
-	if (stat(path, &status) == 0 && S_ISREG(status.st_mode) && (status.st_mode & S_IRWXG) != 0)
-		(void)chmod(path, INVITATION_MODE);
 	return 0;
 }
 

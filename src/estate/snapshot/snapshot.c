@@ -80,10 +80,12 @@ static int put_all(struct writing *writing, const struct secret *key, const stru
 	return rc;
 }
 
-int snapshot_write(const char *path, bool replace, const struct file_owner *owner,
+int snapshot_write(const char *home, const char *path, bool replace, const struct file_owner *owner,
     const struct secret *key, const struct source *image, const struct secret *signing_keys,
     struct error *err)
 {
+	/* A snapshot reveals every key, so only the estate's own group may inherit access. */
+	const mode_t mode = path_resolves_within(home, path) ? 0600 : 0600 | FILE_NEVER_SHARE;
 	struct writing writing = {.draft = NULL};
 	int rc;
 
@@ -91,7 +93,7 @@ int snapshot_write(const char *path, bool replace, const struct file_owner *owne
 		return error_raise(err, ERR_LAB,
 		    "The estate exceeds the 2 GiB limit for snapshots. Instead, stop all programs "
 		    "that use the estate, and copy its directory");
-	rc = file_draft_begin(path, 0600, owner, &writing.draft, err);
+	rc = file_draft_begin(path, mode, owner, &writing.draft, err);
 	if (rc != 0)
 		return rc;
 	rc = put_all(&writing, key, image, signing_keys, err);
@@ -118,7 +120,8 @@ int snapshot_save(struct estate *estate, const char *path, bool replace,
 	if (rc == 0) {
 		rc = store_estate_key(estate->store, &key, err);
 		if (rc == 0)
-			rc = snapshot_write(path, replace, owner, &key, &image, &signing_keys, err);
+			rc = snapshot_write(store_home(estate->store), path, replace, owner, &key,
+			    &image, &signing_keys, err);
 		store_image_close(estate->store);
 	}
 	secret_done(&key);
