@@ -120,6 +120,13 @@ static void warn_of_several_clusters(struct error *err)
 	    "manually.");
 }
 
+static void advise_new_session(struct error *err)
+{
+	error_add_hint(err, err->hint[0] != '\0' ? " " : "");
+	error_add_hint(err, "After you change the configuration, start a new session, because a "
+			    "session reads it only once.");
+}
+
 void hint_fit(struct error *err, const struct hint_reader *reader)
 {
 	choose(err, reader);
@@ -133,6 +140,9 @@ void hint_fit(struct error *err, const struct hint_reader *reader)
 	else if ((reader->situation & HINT_SEVERAL_CLUSTERS) &&
 		 error_has_placeholder(err, PLACEHOLDER_CONFIGURE_SETTING))
 		warn_of_several_clusters(err);
+	if ((reader->situation & HINT_SESSION) &&
+	    (hint_names_tool(err) || error_has_placeholder(err, PLACEHOLDER_UP)))
+		advise_new_session(err);
 }
 
 bool hint_names_tool(const struct error *err)

@@ -185,7 +185,7 @@ static void advise_absent(const struct connection *connection, struct error *err
 		error_advise(err,
 		    "The cluster was deleted. To switch to the remaining clusters in the shared "
 		    "estate (%s), run 'localhsm down "
-		    "--cluster-id %s --yes', then 'localhsm join'.",
+		    "--cluster-id %s --yes', then 'localhsm join'. Restart any open session.",
 		    bytes_text(&ids), cluster_id);
 	else if (ids.len > 0)
 		error_advise(err,

@@ -116,7 +116,8 @@ CASES = {
     "HSM_DISCONNECTED": Case("hsm2m", "cloudhsm-cli user list", prepare="configure-cli -a 10.9.9.9"),
     "CONFIG_HOSTNAME": Case("hsm2m", "cloudhsm-cli user list", only=[0],
                             prepare="configure-cli remove-cluster --cluster-id {source}"),
-    "CONFIG_DUPLICATE": Case("clones", "configure-pkcs11 add-cluster --cluster-id {source}"),
+    "CONFIG_DUPLICATE": Case("clones", "configure-pkcs11 add-cluster --cluster-id {source}",
+                             prepare="configure-pkcs11 --cluster-id {source}"),
     "PUBLIC_KEY_KIND": Case(
         "hsm2m", "cloudhsm-cli user change-quorum token-sign register --public-key user.pub --signed-token t",
         prepare="openssl genpkey -algorithm ec -pkeyopt ec_paramgen_curve:P-256 | openssl pkey -pubout -out user.pub\n"
@@ -551,6 +552,19 @@ class ProcedureTest(LabTest):
             line = sign + "--data-path " + re.search(pattern, self.hint(sign + mistake))[1]
             self.session.must(line)
             self.estate.shell("cloudhsm-cli " + line, env=ALICE)
+
+    def test_private_key_in_another_format(self):
+        self.session.must("key generate-asymmetric-pair rsa --modulus-size-bits 2048 --public-exponent 65537 "
+                          "--public-label t.pub --private-label t --private-attributes unwrap=true")
+        self.session.must("key generate-file --encoding pem --filter attr.label=t.pub --path t.pem")
+        wrap = "openssl pkeyutl -encrypt -pubin -inkey t.pem -pkeyopt rsa_padding_mode:oaep -in ec.der -out ec.bin"
+        unwrap = ("key unwrap rsa-oaep --filter attr.label=t --hash-function sha1 --mgf mgf1-sha1 --data-path ec.bin "
+                  "--key-type-class ec-private --label imported")
+        self.estate.shell("openssl ecparam -name prime256v1 -genkey -noout -out ec.pem; "
+                          f"openssl ec -in ec.pem -outform DER -out ec.der; {wrap}")
+        convert = re.search("'(openssl .*?)'", self.hint(unwrap, "PKCS #8"))[1]
+        self.estate.shell(convert.replace("<KEY>", "ec.pem").replace("<FILE>", "ec.der") + f"; {wrap}")
+        self.session.must(unwrap)
 
     def test_import_wrap_and_unwrap(self):
         self.start("hsm2m")

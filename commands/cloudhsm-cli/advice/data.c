@@ -248,10 +248,16 @@ void advise_value_as_path(const struct args *args, struct error *err)
 	}
 }
 
+#define PKCS8_HINT                                                                                 \
+	" A private key must be in PKCS #8 DER format before it is wrapped. To convert a key, "    \
+	"run "                                                                                     \
+	"'openssl pkcs8 -topk8 -nocrypt -in <KEY> -outform DER -out <FILE>'."
+
 static void advise_unwrapping(const struct args *args, const struct input *input,
     const struct named_key *key, struct error *err)
 {
 	const char *mechanism = strrchr(args_path(args), ' ') + 1, *parameters = "";
+	const char *type = args_text_by_name(args, "key-type-class");
 	const size_t block = key->view.modulus.len, len = input->data->len;
 	const bool is_rsa_aes = strcmp(mechanism, "rsa-aes") == 0;
 
@@ -278,10 +284,10 @@ static void advise_unwrapping(const struct args *args, const struct input *input
 	else
 		error_advise(err,
 		    "%s could not be unwrapped with key %s. Check that it was wrapped with %s, "
-		    "using %s%s, and that the wrapped key's type is %s.",
+		    "using %s%s, and that the wrapped key's type is %s.%s",
 		    subject_of(input).text, key->name,
 		    block > 0 ? "the matching public key" : "the same key", mechanism, parameters,
-		    args_text_by_name(args, "key-type-class"));
+		    type, strstr(type, "private") ? PKCS8_HINT : "");
 }
 
 void advise_wrapped_data(struct connection *connection, const struct args *args,
