@@ -28,8 +28,11 @@ int app_prepare(struct command_context *context, const struct command *command,
 	rc = host_find(&app->host, begins ? HOME_ADD : HOME_EDIT, err);
 	if (rc == 0)
 		rc = host_edit_config(&app->host, err);
+	if (rc == 0 && begins)
+		rc = configure_drop_other_clusters(app, args, err);
 	if (rc != 0)
 		return rc;
+	config_allow_in_place(app->host.config);
 	return config_limit_copy(
 	    app->host.config, begins, args_text_by_name(args, "hsm-ca-cert") != NULL, err);
 }

@@ -53,6 +53,9 @@ MUST_CHECK int check_file_options(
 
 /* Returns true if the arguments select a cluster, with either -a or --cluster-id. */
 bool configure_names_cluster(const struct args *args);
+/* Reduces a library's copy of cloudhsm-cli's clusters to the one that -a or --cluster-id names. */
+MUST_CHECK int configure_drop_other_clusters(
+    struct app *app, const struct args *args, struct error *err);
 
 /* The IP addresses of a cluster's HSMs. */
 struct servers {

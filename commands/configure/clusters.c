@@ -77,6 +77,24 @@ static int name_first(struct app *app, const char *cluster_id, bool *named, stru
 	return rc;
 }
 
+/* Makes a cluster that was copied from cloudhsm-cli the library's first and only cluster. */
+static int choose_copied(struct config *config, const char *cluster_id,
+    const struct servers *servers, const char *ca_file, struct error *err)
+{
+	int rc = config_keep_cluster(config, cluster_id, err);
+
+	if (rc == 0)
+		rc = config_set_cluster(
+		    config, cluster_id, servers->addresses, servers->count, err);
+	return rc == 0 && ca_file ? config_set_ca_file(config, 0, ca_file, err) : rc;
+}
+
+static bool is_copied(const struct config *config, const char *cluster_id)
+{
+	return config_has_copied_clusters(config) &&
+	       config_find_cluster(config, cluster_id) < config_cluster_count(config);
+}
+
 static int add(struct app *app, const struct args *args, bool *named, struct error *err)
 {
 	const char *cluster_id = args_text(args, OPT_CLUSTER_ID);
@@ -89,9 +107,12 @@ static int add(struct app *app, const struct args *args, bool *named, struct err
 		return rc;
 	rc = name_first(app, cluster_id, named, err);
 	found = given ? NULL : host_find_ca_file(&app->host, cluster_id);
-	if (rc == 0)
+	if (rc == 0 && is_copied(app->host.config, cluster_id))
+		rc = choose_copied(app->host.config, cluster_id, &servers, given, err);
+	else if (rc == 0)
 		rc = config_add_cluster(app->host.config, cluster_id, servers.addresses,
 		    servers.count, found ? found : given, err);
+	config_mark_clusters_chosen(app->host.config);
 	free(found);
 	servers_done(&servers);
 	if (rc == 0 && args_has(args, OPT_MTLS_KEY))
@@ -156,6 +177,7 @@ static int run_remove(struct command_context *context, const struct args *args,
 	struct app *app = context->app;
 	int rc = config_remove_cluster(app->host.config, args_text(args, OPT_CLUSTER_ID), err);
 
+	config_mark_clusters_chosen(app->host.config);
 	return rc == 0 ? app_save(app, err) : rc;
 }
 

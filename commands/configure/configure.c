@@ -9,6 +9,7 @@
 #include "commands/common/complete.h"
 #include "commands/configure/options.h"
 #include "localhsm/config.h"
+#include "localhsm/estate.h"
 
 #include <arpa/inet.h>
 #include <stdlib.h>
@@ -261,6 +262,37 @@ static int check(const struct args *args, struct error *err)
 	return rc == 0 ? check_documented(args, err) : rc;
 }
 
+/* Returns true if the user has configured several clusters with add-cluster. */
+static bool has_added_clusters(const struct host *host)
+{
+	const bool can_add =
+	    strcmp(host->program, CONFIG_CLI) == 0 || strcmp(host->program, CONFIG_PKCS11) == 0;
+
+	return can_add && config_cluster_count(host->config) > 1 &&
+	       !config_has_copied_clusters(host->config);
+}
+
+int configure_drop_other_clusters(struct app *app, const struct args *args, struct error *err)
+{
+	struct host *host = &app->host;
+	struct error ignored = ERROR_INIT;
+	char cluster_id[RESOURCE_ID_MAX + 1] = "";
+	size_t count;
+	const char *const *addresses = args_list(args, OPT_ADDRESSES, &count);
+	int rc = 0;
+
+	if (config_cluster_count(host->config) == 1 || has_added_clusters(host))
+		return 0;
+	if (args_has(args, OPT_CLUSTER_ID))
+		return config_keep_cluster(host->config, args_text(args, OPT_CLUSTER_ID), err);
+	/* Keep the CA of the cluster that has these addresses. -a also works without an estate. */
+	if (host_open_estate(host, false, &ignored) == 0) {
+		for (size_t i = 0; rc == 0 && i < count && cluster_id[0] == '\0'; i++)
+			rc = estate_cluster_at(host->estate, addresses[i], cluster_id, err);
+	}
+	return rc == 0 ? config_keep_cluster(host->config, cluster_id, err) : rc;
+}
+
 static int set_cluster(struct app *app, const struct args *args, struct error *err)
 {
 	const char *cluster_id = args_text(args, OPT_CLUSTER_ID);
@@ -286,22 +318,24 @@ static int set_cluster(struct app *app, const struct args *args, struct error *e
 	return rc;
 }
 
-static int set_files(struct config *config, const struct args *args, struct error *err)
+static int set_files(
+    struct config *config, size_t cluster, const struct args *args, struct error *err)
 {
 	int rc = 0;
 
 	if (args_has(args, OPT_CA))
-		rc = config_set_ca_file(config, 0, args_text(args, OPT_CA), err);
+		rc = config_set_ca_file(config, cluster, args_text(args, OPT_CA), err);
 	if (rc == 0 && args_has(args, OPT_MTLS_KEY))
-		rc = config_set_mtls(config, 0, args_text(args, OPT_MTLS_CERTIFICATE),
+		rc = config_set_mtls(config, cluster, args_text(args, OPT_MTLS_CERTIFICATE),
 		    args_text(args, OPT_MTLS_KEY), err);
 	if (rc == 0 && args_has(args, OPT_TUNNEL_KEY))
-		rc = config_set_tunnel(config, 0, args_text(args, OPT_TUNNEL_CERTIFICATE),
+		rc = config_set_tunnel(config, cluster, args_text(args, OPT_TUNNEL_CERTIFICATE),
 		    args_text(args, OPT_TUNNEL_KEY), err);
 	return rc;
 }
 
-static int set_options(struct config *config, const struct args *args, struct error *err)
+static int set_options(
+    struct config *config, size_t cluster, const struct args *args, struct error *err)
 {
 	int rc = 0;
 
@@ -309,14 +343,14 @@ static int set_options(struct config *config, const struct args *args, struct er
 		bool is_on = is_given(args, flags[i].on);
 
 		if (is_on || is_given(args, flags[i].off))
-			rc = config_set_option_flag(config, 0, flags[i].name, is_on, err);
+			rc = config_set_option_flag(config, cluster, flags[i].name, is_on, err);
 	}
 	if (rc == 0 && args_has(args, OPT_RETRY_MODE))
 		rc = config_set_option_text(
-		    config, 0, "retry_mode", args_text(args, OPT_RETRY_MODE), err);
+		    config, cluster, "retry_mode", args_text(args, OPT_RETRY_MODE), err);
 	if (rc == 0 && is_given(args, &options[OPT_AES_KEY_WRAP]))
-		rc = config_set_option_text(
-		    config, 0, "aes_key_wrap_mapping", args_text(args, OPT_AES_KEY_WRAP), err);
+		rc = config_set_option_text(config, cluster, "aes_key_wrap_mapping",
+		    args_text(args, OPT_AES_KEY_WRAP), err);
 	for (size_t i = 0; i < ARRAY_LENGTH(logging) && rc == 0; i++) {
 		if (args_has(args, logging[i].option))
 			rc = config_set_logging(
@@ -362,37 +396,18 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 	/* Nothing here says which of several clusters is meant, so that the real tool does nothing.
 	 */
-	if (config_cluster_count(app->host.config) > 1)
+	if (has_added_clusters(&app->host))
 		return refuse_several_clusters(args, err);
 	report_missing_address(context, args);
 	rc = check_file_options(context, args, err);
 	if (rc == 0)
 		rc = set_cluster(app, args, err);
-	if (rc == 0)
-		rc = set_files(app->host.config, args, err);
-	if (rc == 0)
-		rc = set_options(app->host.config, args, err);
-	return rc == 0 ? app_save(app, err) : rc;
-}
-
-/* A copy of the file of cloudhsm-cli may have several clusters, and these programs have no
- * remove-cluster. */
-static int run_for_one(struct command_context *context, const struct args *args,
-    struct reply *reply, struct error *err)
-{
-	const struct app *app = context->app;
-	struct config *config = app->host.config;
-	const char *chosen = args_text(args, OPT_CLUSTER_ID);
-	int rc = 0;
-
-	if (config_cluster_count(config) > 1 && !chosen)
-		return error_raise(err, ERR_MANY_CLUSTERS);
-	while (rc == 0 && chosen && config_cluster_count(config) > 1) {
-		size_t other = strcmp(config_cluster_id(config, 0), chosen) == 0 ? 1 : 0;
-
-		rc = config_remove_cluster_at(config, other, err);
+	for (size_t i = 0; rc == 0 && i < config_cluster_count(app->host.config); i++) {
+		rc = set_files(app->host.config, i, args, err);
+		if (rc == 0)
+			rc = set_options(app->host.config, i, args, err);
 	}
-	return rc == 0 ? run(context, args, reply, err) : rc;
+	return rc == 0 ? app_save(app, err) : rc;
 }
 
 const struct command command_configure = {
@@ -424,13 +439,15 @@ const struct command command_configure_pkcs11 = {
 	"Updates etc/cloudhsm-pkcs11.cfg, the configuration file of the PKCS #11 library. Settings "
 	"that you don't specify are unchanged, including settings that localhsm doesn't recognize. "
 	"If the file doesn't exist, it is created as a copy of etc/cloudhsm-cli.cfg. Until the "
-	"file exists, the library uses etc/cloudhsm-cli.cfg.\n\n"
+	"file exists, the library uses etc/cloudhsm-cli.cfg. If the copy contains several "
+	"clusters, settings apply to all of them until you name one with -a, --cluster-id, or "
+	"add-cluster, which drops the others.\n\n"
 	"Specify the cluster either by its HSMs' IP addresses (-a) or by its ID (--cluster-id). "
 	"Certificate and key files aren't copied. The configuration stores only their absolute "
 	"paths. A missing or empty certificate or key file causes only a warning, so you can "
 	"configure a container image before you mount the file.\n\n"
 	"On success, the command prints nothing except warnings. If any option is rejected, the "
-	"configuration file is unchanged. If the file contains several clusters, use add-cluster "
+	"configuration file is unchanged. If you have added several clusters, use add-cluster "
 	"and remove-cluster to change them. The library reads the file when an application calls "
 	"C_Initialize.",
     OPTIONS(options),
@@ -450,13 +467,13 @@ const struct command command_configure_pkcs11 = {
 	    "is created as a copy of etc/cloudhsm-cli.cfg. Until the file exists, the library "    \
 	    "uses etc/cloudhsm-cli.cfg.\n\n"                                                       \
 	    "Specify the cluster either by its HSMs' IP addresses (-a) or by its ID "              \
-	    "(--cluster-id). If the copied file contains several clusters, use --cluster-id to "   \
-	    "choose the one to keep.\n\n"                                                          \
+	    "(--cluster-id). If the copied file contains several clusters, only the one that "     \
+	    "you specify is kept. Until then, settings apply to all of them.\n\n"                  \
 	    "On success, the command prints nothing except warnings. If any option is rejected, "  \
 	    "the configuration file is unchanged. Restart your applications after you change the " \
 	    "configuration.",                                                                      \
 	.examples = examples, .n_examples = ARRAY_LENGTH(examples), .style = ANSWER_SILENT,        \
-	.check = check, .run = run_for_one
+	.check = check, .run = run
 
 const struct command command_configure_jce = {
     LIBRARY_COMMAND("the JCE provider", CONFIG_JCE),

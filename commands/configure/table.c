@@ -58,7 +58,10 @@ static const struct manual_section manual[] = {
 	"and the Boolean settings disable_key_availability_check, validate_key_at_init, "
 	"enable_ecdsa_with_weak_hash_function, enable_certificate_storage, "
 	"enable_ecdh_without_kdf, and enable_clear_key_extraction_in_software.\n"
-	"logging\tContains log_type, log_file, log_level, and log_interval (--log-rotation)."},
+	"logging\tContains log_type, log_file, log_level, and log_interval (--log-rotation).\n\n"
+	"Fields whose names begin with localhsm_ are localhsm's own. For example, "
+	"localhsm_client_dir records the client directory, so that the paths inside it can follow "
+	"when it moves."},
 };
 
 const struct program configure_cli = {

@@ -54,7 +54,10 @@ struct sdk3_settings {
  */
 MUST_CHECK int config_write_sdk3(const char *client_dir, const struct sdk3_settings *settings,
     const struct file_owner *owner, struct error *err);
-/* Like config_write_sdk3(), but the caller must already hold the lock from config_edit_for(). */
+/*
+ * Like config_write_sdk3(), but the caller must already hold the lock from config_edit_for(), and a
+ * bind-mounted file can't be written.
+ */
 MUST_CHECK int config_write_sdk3_locked(const char *client_dir,
     const struct sdk3_settings *settings, const struct file_owner *owner, struct error *err);
 

@@ -92,6 +92,18 @@ MUST_CHECK int config_edit_for(const char *program, const char *client_dir,
  */
 MUST_CHECK int config_limit_copy(
     struct config *config, bool gets_cluster, bool gets_ca_file, struct error *err);
+/*
+ * Returns true if a library's list of clusters is still a copy of cloudhsm-cli's. On AWS, the
+ * library would have no cluster yet, so the list must not make its configure tool fail.
+ */
+bool config_has_copied_clusters(const struct config *config);
+/* Records that the user has edited the list of clusters, so it no longer counts as a copy. */
+void config_mark_clusters_chosen(struct config *config);
+/* Removes all other clusters. If this cluster isn't listed, the last one remains. */
+MUST_CHECK int config_keep_cluster(
+    struct config *config, const char *cluster_id, struct error *err);
+/* Lets config_save() write a bind-mounted file. See FILE_ALLOW_IN_PLACE. */
+void config_allow_in_place(struct config *config);
 /* Marks the configuration of cloudhsm-cli as that of all programs, even in strict mode. ERR_MEMORY. */
 MUST_CHECK int config_share(struct config *config, struct error *err);
 bool config_is_shared(const struct config *config);

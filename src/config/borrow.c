@@ -27,7 +27,30 @@ int config_share(struct config *config, struct error *err)
 void config_note_borrowed(struct config *config)
 {
 	config->is_borrowed = !config_is_shared(config) && !config_is_template(config);
+	config->has_copied_clusters = true;
 	json_remove(config->root, CONFIG_SHARED_MEMBER);
+}
+
+bool config_has_copied_clusters(const struct config *config)
+{
+	return config->has_copied_clusters;
+}
+
+void config_mark_clusters_chosen(struct config *config)
+{
+	config->has_copied_clusters = false;
+}
+
+int config_keep_cluster(struct config *config, const char *cluster_id, struct error *err)
+{
+	int rc = 0;
+
+	while (rc == 0 && config_cluster_count(config) > 1) {
+		const bool is_first = strcmp(config_cluster_id(config, 0), cluster_id) == 0;
+
+		rc = config_remove_cluster_at(config, is_first ? 1 : 0, err);
+	}
+	return rc;
 }
 
 int config_check_borrowed(const struct config *config, struct error *err)

@@ -115,7 +115,11 @@ static int read_own_tree(struct config *config, struct error *err)
 {
 	int rc = read_tree(config, err);
 
-	return rc == 0 ? config_follow_move(config, err) : rc;
+	if (rc != 0)
+		return rc;
+	config->has_copied_clusters = json_member(config->root, CONFIG_COPIED_MEMBER) != NULL;
+	json_remove(config->root, CONFIG_COPIED_MEMBER);
+	return config_follow_move(config, err);
 }
 
 /* A program that has no file of its own has cloudhsm-cli's settings, except the log. */
@@ -344,9 +348,16 @@ static int make_directories(
 /* What the file is to hold. */
 static int print(const struct config *config, struct bytes *text, struct error *err)
 {
-	json_print(config->root, INDENT, text);
+	struct json *root = json_copy(config->root);
+	bool is_whole = root && config_record_directory(config, root);
+
+	if (is_whole && config->has_copied_clusters && config_cluster_count(config) > 1)
+		is_whole = json_set(root, CONFIG_COPIED_MEMBER, json_new_bool(true));
+	if (is_whole)
+		json_print(root, INDENT, text);
+	json_free(root);
 	bytes_append_char(text, '\n');
-	return bytes_failed(text) ? error_raise(err, ERR_MEMORY) : 0;
+	return !is_whole || bytes_failed(text) ? error_raise(err, ERR_MEMORY) : 0;
 }
 
 static int explain(const struct config *config, const struct error *cause, struct error *err)
@@ -356,15 +367,21 @@ static int explain(const struct config *config, const struct error *cause, struc
 					     : error_raise(err, cause->code);
 }
 
+void config_allow_in_place(struct config *config)
+{
+	config->allows_in_place = true;
+}
+
 int config_save(const struct config *config, const struct file_owner *owner, struct error *err)
 {
+	const mode_t mode = FILE_MODE | (config->allows_in_place ? FILE_ALLOW_IN_PLACE : 0);
 	struct error cause = ERROR_INIT;
 	struct bytes text = BYTES_INIT;
 	int rc = make_directories(config, owner, err);
 
 	if (rc == 0)
 		rc = print(config, &text, err);
-	if (rc == 0 && file_write(config->path, text.data, text.len, FILE_MODE, owner, &cause) != 0)
+	if (rc == 0 && file_write(config->path, text.data, text.len, mode, owner, &cause) != 0)
 		rc = explain(config, &cause, err);
 	bytes_done(&text);
 	return rc;

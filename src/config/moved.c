@@ -1,7 +1,11 @@
 /*
  * Updates the paths in a client configuration after its directory has moved, for example because a
- * volume is mounted in a different place. The configuration contains absolute paths, so we infer
- * the old directory from the paths of the CA file and the log file.
+ * volume is mounted in a different place. The configuration contains absolute paths, so a file
+ * records the directory in which it was saved. Only the paths inside that directory follow a move.
+ *
+ * If a file has no such record, we infer the old directory from the default paths of the log file
+ * and the CA file. A user's own directory can have the same layout, so the inference also needs
+ * evidence from the file system.
  */
 #include "localhsm/config.h"
 
@@ -9,10 +13,13 @@
 #include "base/files.h"
 #include "config/private.h"
 #include "json/json.h"
+#include "localhsm/config-sdk3.h"
 
 #include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
+
+#define DIRECTORY_MEMBER "localhsm_client_dir"
 
 static const char *const file_members[] = {"hsm_ca_file", "client_cert_path", "client_key_path",
     "client_cert_hsm_tls_path", "client_key_hsm_tls_path"};
@@ -43,27 +50,66 @@ static const char *relative_path(const char *path, const char *dir)
 	return rest && rest[0] == '/' ? rest + 1 : NULL;
 }
 
-/*
- * Looks for a CA or log file path that still points to a previous location of the client directory.
- * Returns NULL if there is none. Also returns NULL if any CA or log file path points to the current
- * client directory, which shows that the directory has not moved.
- */
-static const char *find_old_path(const struct config *config)
+static const char *ca_file_of(const struct config *config, size_t cluster)
+{
+	return config_text(config_cluster(config, cluster), "hsm_ca_file");
+}
+
+static bool has_ca_file_in(const struct config *config, const char *dir)
+{
+	for (size_t i = 0; i < config_cluster_count(config); i++) {
+		if (relative_path(ca_file_of(config, i), dir))
+			return true;
+	}
+	return false;
+}
+
+static bool is_client_dir(const char *dir)
+{
+	return config_exists_for(CONFIG_CLI, dir) || file_exists_in(dir, CONFIG_SDK3_CLIENT) ||
+	       file_exists_in(dir, CONFIG_SDK3_SERVERS);
+}
+
+/* Returns true if a file that doesn't record its directory appears to have been saved in 'dir'. */
+static bool was_saved_in(const struct config *config, const char *dir)
+{
+	const bool has_log = relative_path(config_log_file(config), dir) != NULL;
+
+	if (has_log && is_client_dir(dir))
+		return true;
+	if (!has_ca_file_in(config, dir))
+		return !file_exists_in(dir, "run");
+	/* A CA file that is still there is the one that the user chose. */
+	return !file_exists_in(dir, "etc") ||
+	       ((has_log || is_client_dir(dir)) && !file_exists(config_ca_file(config, 0)));
+}
+
+/* If 'path' is a default CA or log file path, stores its client directory in 'dir'. */
+static bool get_client_dir(const char *path, char dir[PATH_MAX])
+{
+	const size_t len = client_dir_length(path);
+
+	if (len == 0 || len >= PATH_MAX)
+		return false;
+	memcpy(dir, path, len);
+	dir[len] = '\0';
+	return true;
+}
+
+/* Returns false if the paths show no earlier location of the client directory. */
+static bool infer_old_dir(const struct config *config, char dir[PATH_MAX])
 {
 	const char *log = config_log_file(config);
-	const char *old = client_dir_length(log) > 0 ? log : NULL;
 
-	if (relative_path(log, config->client_dir))
-		return NULL;
+	if (relative_path(log, config->client_dir) || has_ca_file_in(config, config->client_dir))
+		return false;
+	if (get_client_dir(log, dir) && was_saved_in(config, dir))
+		return true;
 	for (size_t i = 0; i < config_cluster_count(config); i++) {
-		const char *ca_file = config_text(config_cluster(config, i), "hsm_ca_file");
-
-		if (relative_path(ca_file, config->client_dir))
-			return NULL;
-		if (!old && client_dir_length(ca_file) > 0)
-			old = ca_file;
+		if (get_client_dir(ca_file_of(config, i), dir) && was_saved_in(config, dir))
+			return true;
 	}
-	return old;
+	return false;
 }
 
 /*
@@ -73,17 +119,23 @@ static const char *find_old_path(const struct config *config)
  */
 static bool has_moved(const struct config *config, const char *old_dir)
 {
-	char *etc = path_join(old_dir, "etc");
-	bool is_gone = etc && !file_exists(etc);
+	return !file_exists_in(old_dir, "etc") || config_is_shared(config) ||
+	       !file_exists(config_ca_file(config, 0));
+}
 
-	free(etc);
-	return is_gone || config_is_shared(config) || !file_exists(config_ca_file(config, 0));
+/*
+ * Returns true if the user has yet to provide a file in the old directory. An inferred directory
+ * doesn't count, because it might be a volume that will be mounted later.
+ */
+static bool is_pending(const struct config *config, const char *old_path)
+{
+	return json_member(config->root, DIRECTORY_MEMBER) && !file_exists(old_path);
 }
 
 /*
  * Rewrites the path in the JSON field 'name', replacing 'old_dir' with the current client
  * directory. If 'is_input' is true, the path is rewritten only if the file exists in the new
- * location. Returns false if memory runs out.
+ * location or is pending. Returns false if memory runs out.
  */
 static bool relocate_path(const struct config *config, const char *old_dir, struct json *object,
     const char *name, bool is_input)
@@ -92,7 +144,8 @@ static bool relocate_path(const struct config *config, const char *old_dir, stru
 	char *path = rest ? path_join(config->client_dir, rest) : NULL;
 	bool ok = !rest || path;
 
-	if (path && (!is_input || file_exists(path)))
+	if (path &&
+	    (!is_input || file_exists(path) || is_pending(config, config_text(object, name))))
 		ok = json_set_text(object, name, path);
 	free(path);
 	return ok;
@@ -115,21 +168,34 @@ static bool relocate_all(struct config *config, const char *old_dir)
 
 int config_follow_move(struct config *config, struct error *err)
 {
-	const char *old_path = find_old_path(config);
-	char *old_dir;
-	bool ok;
+	const char *old_dir = config_text(config->root, DIRECTORY_MEMBER);
+	char inferred[PATH_MAX];
 
-	if (!old_path)
-		return 0;
-	old_dir = strndup(old_path, client_dir_length(old_path));
-	ok = old_dir && (!has_moved(config, old_dir) || relocate_all(config, old_dir));
-	free(old_dir);
-	return ok ? 0 : error_raise(err, ERR_MEMORY);
+	if (!old_dir || old_dir[0] != '/')
+		old_dir = infer_old_dir(config, inferred) ? inferred : config->client_dir;
+	if (strcmp(old_dir, config->client_dir) != 0 && has_moved(config, old_dir) &&
+	    !relocate_all(config, old_dir))
+		return error_raise(err, ERR_MEMORY);
+	json_remove(config->root, DIRECTORY_MEMBER);
+	return 0;
 }
 
-const char *config_moved_name(const char *path)
+bool config_record_directory(const struct config *config, struct json *root)
 {
-	size_t len = client_dir_length(path);
+	const char *log = config_log_file(config);
 
-	return len > 0 && !file_exists(path) ? path + len + 1 : NULL;
+	/* A default log path already shows the directory, so the file can look like AWS's. */
+	if (!config_is_shared(config) && relative_path(log, config->client_dir) &&
+	    client_dir_length(log) == strlen(config->client_dir))
+		return true;
+	return json_set_text(root, DIRECTORY_MEMBER, config->client_dir);
+}
+
+const char *config_default_name(const char *path)
+{
+	char dir[PATH_MAX];
+
+	if (!get_client_dir(path, dir) || (file_exists_in(dir, "etc") && !is_client_dir(dir)))
+		return NULL;
+	return path + strlen(dir) + 1;
 }

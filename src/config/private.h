@@ -22,6 +22,11 @@
  * of their own. This is allowed even in strict mode.
  */
 #define CONFIG_SHARED_MEMBER "localhsm_shared"
+/* This JSON field marks a library's file for which config_has_copied_clusters() is true. */
+#define CONFIG_COPIED_MEMBER "localhsm_copied_clusters"
+
+/* The directory in which AWS installs its client. */
+#define SERVICE_PREFIX "/opt/cloudhsm/"
 
 #define HSM_PORT 2223
 
@@ -48,7 +53,9 @@ struct config {
 	 * cloudhsm-cli configuration instead.
 	 */
 	bool is_borrowed;
-	unsigned minimum_nodes; /* Client SDK 3's create_object_minimum_nodes, or 0 if not set */
+	bool has_copied_clusters; /* See config_has_copied_clusters(). */
+	bool allows_in_place;     /* See config_allow_in_place(). */
+	unsigned minimum_nodes;   /* Client SDK 3's create_object_minimum_nodes, or 0 if not set */
 };
 
 /*
@@ -82,11 +89,15 @@ MUST_CHECK int config_check_borrowed(const struct config *config, struct error *
  */
 MUST_CHECK int config_follow_move(struct config *config, struct error *err);
 /*
- * Helps to find a CA certificate or log file after the client directory has moved. If 'path' is a
- * default path that no longer exists, returns the part that is relative to the client directory,
- * such as "etc/customerCA.crt". Otherwise, returns NULL.
+ * Adds what config_follow_move() needs to 'root', which is the JSON that is about to be saved.
+ * Returns false if memory runs out.
  */
-const char *config_moved_name(const char *path);
+bool config_record_directory(const struct config *config, struct json *root);
+/*
+ * If 'path' is a default CA or log file path in any client directory, including one that has moved
+ * away, returns its relative part, such as "etc/customerCA.crt". Otherwise, returns NULL.
+ */
+const char *config_default_name(const char *path);
 
 /*
  * Validates a parsed configuration file. On failure, returns ERR_CONFIG_INVALID with a message that

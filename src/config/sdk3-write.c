@@ -4,12 +4,14 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/files.h"
+#include "base/text.h"
 #include "config/private.h"
 #include "json/json.h"
 
 #include <stdlib.h>
 #include <string.h>
 
+#define FILE_MODE (0600 | FILE_KEEP_ACCESS)
 #define INDENT 4
 
 static const char new_client[] =
@@ -21,6 +23,7 @@ static const char new_server[] = "{\"name\": \"\", \"hostname\": \"" CONFIG_PLAC
 
 struct change {
 	char *path;
+	mode_t mode;
 	struct bytes text;
 	struct file_draft *draft;
 };
@@ -43,8 +46,10 @@ static bool set_ca_file(struct json *object, const char *path)
 {
 	const char *old = config_text(object, "owner_cert_path");
 
-	return (old && !strstr(old, "/etc/customerCA")) ||
-	       set_text(object, "owner_cert_path", path);
+	/* Keep a CA file that the user chose. */
+	if (old && !starts_with(old, SERVICE_PREFIX "etc/customerCA") && !config_default_name(old))
+		return true;
+	return set_text(object, "owner_cert_path", path);
 }
 
 static bool set_identity(struct json *object, const struct sdk3_settings *settings)
@@ -102,15 +107,14 @@ static void print_tree(const struct json *root, struct bytes *text)
 	bytes_append_char(text, '\n');
 }
 
-static int make_draft(const char *path, const struct bytes *text, const struct file_owner *owner,
-    struct file_draft **draft, struct error *err)
+static int make_draft(const char *path, const struct bytes *text, mode_t mode,
+    const struct file_owner *owner, struct file_draft **draft, struct error *err)
 {
 	struct error cause = ERROR_INIT;
 
 	if (text->len == 0 || bytes_failed(text))
 		return error_raise(err, ERR_MEMORY);
-	if (file_draft_make(
-		path, text->data, text->len, 0600 | FILE_KEEP_ACCESS, owner, draft, &cause) != 0)
+	if (file_draft_make(path, text->data, text->len, mode, owner, draft, &cause) != 0)
 		return error_raise(err, ERR_CONFIG_WRITE, path, error_reason(&cause, path).text);
 	return 0;
 }
@@ -137,14 +141,16 @@ static int prepare(struct change *change, bool is_client, const struct sdk3_sett
 	int rc =
 	    change->path ? compose(change, is_client, settings, err) : error_raise(err, ERR_MEMORY);
 
-	return rc == 0 ? make_draft(change->path, &change->text, owner, &change->draft, err) : rc;
+	return rc == 0 ? make_draft(
+			     change->path, &change->text, change->mode, owner, &change->draft, err)
+		       : rc;
 }
 
-int config_write_sdk3_locked(const char *client_dir, const struct sdk3_settings *settings,
+static int write_files(const char *client_dir, const struct sdk3_settings *settings, mode_t mode,
     const struct file_owner *owner, struct error *err)
 {
-	struct change changes[] = {{path_join(client_dir, CONFIG_SDK3_CLIENT)},
-	    {path_join(client_dir, CONFIG_SDK3_SERVERS)}};
+	struct change changes[] = {{path_join(client_dir, CONFIG_SDK3_CLIENT), mode},
+	    {path_join(client_dir, CONFIG_SDK3_SERVERS), mode}};
 	int rc = 0;
 
 	if (settings->address || settings->certificate)
@@ -162,6 +168,12 @@ int config_write_sdk3_locked(const char *client_dir, const struct sdk3_settings 
 	return rc;
 }
 
+int config_write_sdk3_locked(const char *client_dir, const struct sdk3_settings *settings,
+    const struct file_owner *owner, struct error *err)
+{
+	return write_files(client_dir, settings, FILE_MODE, owner, err);
+}
+
 int config_write_sdk3(const char *client_dir, const struct sdk3_settings *settings,
     const struct file_owner *owner, struct error *err)
 {
@@ -169,7 +181,7 @@ int config_write_sdk3(const char *client_dir, const struct sdk3_settings *settin
 	int rc = config_lock(client_dir, owner, &lock, err);
 
 	if (rc == 0)
-		rc = config_write_sdk3_locked(client_dir, settings, owner, err);
+		rc = write_files(client_dir, settings, FILE_MODE | FILE_ALLOW_IN_PLACE, owner, err);
 	config_free(lock);
 	return rc;
 }
@@ -203,5 +215,5 @@ int config_draft_sdk3_without(const char *path, bool is_client, sdk3_server_fn *
 	if (is_changed && ok)
 		print_tree(root, text);
 	json_free(root);
-	return is_changed ? make_draft(path, text, owner, draft, err) : 0;
+	return is_changed ? make_draft(path, text, FILE_MODE, owner, draft, err) : 0;
 }

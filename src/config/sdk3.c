@@ -15,7 +15,6 @@
 #include <string.h>
 
 #define PROGRAM "client"
-#define SERVICE_PREFIX "/opt/cloudhsm/"
 #define FILE_MAX ((size_t)1024 * 1024)
 #define NODES_MAX 32
 #define CONFIGURE(option) "'" SERVICE_PREFIX "bin/configure " option " <HSM IP>'"
@@ -89,9 +88,9 @@ static int read_fields(struct reading *reading, const struct json *object,
 static char *locate(const struct config *config, const char *path)
 {
 	bool is_service = strncmp(path, SERVICE_PREFIX, strlen(SERVICE_PREFIX)) == 0;
-	const char *name = is_service ? path + strlen(SERVICE_PREFIX) : config_moved_name(path);
+	const char *name = is_service ? path + strlen(SERVICE_PREFIX) : config_default_name(path);
 
-	if (name) {
+	if (name && (is_service || !file_exists(path))) {
 		char *own = path_join(config->client_dir, name);
 
 		if (!own || file_exists(own) || (is_service && !file_exists(path)))

@@ -334,7 +334,7 @@ void application_fit_hint(const struct application *application, struct error *e
 	const struct config *config = application->host.config;
 	struct hint_reader reader = {.component = application->host.program};
 
-	if (config && config_cluster_count(config) > 1)
+	if (config && config_cluster_count(config) > 1 && !config_has_copied_clusters(config))
 		reader.situation = HINT_SEVERAL_CLUSTERS;
 	config_describe_file(application->host.home.client, getenv(CONFIG_VARIABLE), &reader);
 	hint_fit(err, &reader);

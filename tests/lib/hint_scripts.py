@@ -244,7 +244,8 @@ SCRIPTS = {
         "localhsm status | grep 10.0.1.4; configure -a 10.0.1.4; kmu findKey"),
     # The libraries suggest these commands when their configuration file lists several clusters.
     "MANY_CLUSTERS in the file of a library": Script(
-        "empty_strangers", "", "configure-jce --log-level info",
+        "empty_strangers", "configure-jce --log-level info",
+        "CLOUDHSM_CONFIG_FILENAME=$LOCALHSM_CLIENT/etc/cloudhsm-jce.cfg cloudhsm-cli user list",
         """for tool in jce dyn openssl-provider; do
             configure-$tool --cluster-id $destination
             CLOUDHSM_CONFIG_FILENAME=$LOCALHSM_CLIENT/etc/cloudhsm-$tool.cfg cloudhsm-cli user list | grep alice
