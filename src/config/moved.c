@@ -180,15 +180,36 @@ int config_follow_move(struct config *config, struct error *err)
 	return 0;
 }
 
-bool config_record_directory(const struct config *config, struct json *root)
+/* Returns true if the path must follow a move, or could be mistaken for one that must. */
+static bool may_follow(const struct config *config, const char *path)
+{
+	return relative_path(path, config->client_dir) || client_dir_length(path) > 0;
+}
+
+/* A file that only the configure tools wrote should look like AWS's wherever possible. */
+static bool needs_record(const struct config *config)
 {
 	const char *log = config_log_file(config);
 
-	/* A default log path already shows the directory, so the file can look like AWS's. */
-	if (!config_is_shared(config) && relative_path(log, config->client_dir) &&
-	    client_dir_length(log) == strlen(config->client_dir))
+	if (config_is_shared(config))
 		return true;
-	return json_set_text(root, DIRECTORY_MEMBER, config->client_dir);
+	/* The default log path already shows the directory. */
+	if (relative_path(log, config->client_dir))
+		return client_dir_length(log) != strlen(config->client_dir);
+	for (size_t i = 0; i < config_cluster_count(config); i++) {
+		const struct json *cluster = config_cluster(config, i);
+
+		for (size_t j = 0; j < ARRAY_LENGTH(file_members); j++) {
+			if (may_follow(config, config_text(cluster, file_members[j])))
+				return true;
+		}
+	}
+	return may_follow(config, log);
+}
+
+bool config_record_directory(const struct config *config, struct json *root)
+{
+	return !needs_record(config) || json_set_text(root, DIRECTORY_MEMBER, config->client_dir);
 }
 
 const char *config_default_name(const char *path)
