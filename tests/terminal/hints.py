@@ -554,6 +554,7 @@ class ProcedureTest(LabTest):
             self.estate.shell("cloudhsm-cli " + line, env=ALICE)
 
     def test_private_key_in_another_format(self):
+        self.start("hsm2m")
         self.session.must("key generate-asymmetric-pair rsa --modulus-size-bits 2048 --public-exponent 65537 "
                           "--public-label t.pub --private-label t --private-attributes unwrap=true")
         self.session.must("key generate-file --encoding pem --filter attr.label=t.pub --path t.pem")
