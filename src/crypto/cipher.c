@@ -355,13 +355,15 @@ static int end_mac(struct cipher *cipher, struct bytes *out, struct error *err)
 }
 
 /*
- * Computes the MAC of a complete message. Calling EVP_MAC_init() without a key resets the context
- * and keeps the current key.
+ * Computes the MAC of a complete message. To reset a used context, we pass the key again, because
+ * EVP_MAC_init() without a key does nothing before OpenSSL 3.0.3.
  */
 static int whole_mac(
     struct cipher *cipher, const void *data, size_t len, struct bytes *out, struct error *err)
 {
-	if ((cipher->input_len > 0 && EVP_MAC_init(cipher->mac, NULL, 0, NULL) != 1) ||
+	const struct secret *key = &cipher->use->material;
+
+	if ((cipher->input_len > 0 && EVP_MAC_init(cipher->mac, key->data, key->len, NULL) != 1) ||
 	    EVP_MAC_update(cipher->mac, data, len) != 1)
 		return crypto_fail(err, "could not compute the MAC");
 	cipher->input_len = 1;
