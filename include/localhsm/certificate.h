@@ -17,7 +17,7 @@ struct error;
 #define CERTIFICATES_MAX 60 /* Maximum number of certificates in a cluster. */
 
 struct certificate {
-	uint32_t reference; /* The certificate's ID in the cluster. IDs start at 1. */
+	uint32_t reference; /* The certificate's ID in the cluster. It is never 0. */
 	/* The certificate's attributes, in a format that only the client library interprets. */
 	struct bytes attributes;
 };
@@ -34,21 +34,25 @@ MUST_CHECK int certificate_count_call(
     struct connection *connection, enum certificate_call call, struct error *err);
 
 /*
- * Lists the cluster's certificates, sorted by ID. Free the result with certificates_free(). Returns
+ * Lists the cluster's certificates, oldest first. Free the result with certificates_free(). Returns
  * ERR_POLICY if the cluster doesn't support certificate storage.
  */
 MUST_CHECK int certificate_list(struct connection *connection, struct certificate **certificates,
     size_t *count, struct error *err);
 /*
- * Stores a certificate in the cluster. If certificate->reference is 0, the certificate is added and
- * its new ID is stored in that field. Otherwise, it replaces the certificate with that ID.
+ * Adds a certificate to the cluster, and sets certificate->reference to its new ID.
  *
- * Returns ERR_POLICY if the cluster doesn't support certificate storage, or ERR_KEY_LIMIT if the
- * cluster is full.
+ * Returns ERR_POLICY if the cluster doesn't support certificate storage, ERR_LIMITED_WRITE during
+ * an in-place migration, or ERR_KEY_LIMIT if the cluster is full.
  */
 MUST_CHECK int certificate_put(
     struct connection *connection, struct certificate *certificate, struct error *err);
-MUST_CHECK int certificate_remove(
-    struct connection *connection, uint32_t reference, struct error *err);
+/*
+ * Replaces the attributes of a certificate that certificate_list() returned, or deletes the
+ * certificate if 'attributes' is NULL. Returns ERR_KEY_NOT_SINGLE if the certificate was changed or
+ * deleted after it was listed, or ERR_LIMITED_WRITE during an in-place migration.
+ */
+MUST_CHECK int certificate_replace(struct connection *connection, const struct certificate *old,
+    const struct bytes *attributes, struct error *err);
 
 #endif

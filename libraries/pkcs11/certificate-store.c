@@ -4,6 +4,7 @@
  */
 #include "libraries/pkcs11/certificate-store.h"
 
+#include "base/names.h"
 #include "libraries/pkcs11/handle.h"
 #include "localhsm/config.h"
 #include "localhsm/digest.h"
@@ -80,6 +81,30 @@ struct result certificate_store_count_call(
 	return rc == 0 ? RESULT_OK : refuse_error(&err);
 }
 
+/* A certificate's attributes are serialized as a sequence of type-value pairs. */
+
+static void append_pair(struct bytes *pairs, CK_ATTRIBUTE_TYPE type, const void *value, size_t len)
+{
+	bytes_append_u64(pairs, type);
+	bytes_append_blob(pairs, value, len);
+}
+
+static const unsigned char *find_pair(
+    const struct bytes *pairs, CK_ATTRIBUTE_TYPE type, size_t *len)
+{
+	struct bytes_reader reader;
+
+	bytes_reader_init(&reader, pairs->data, pairs->len);
+	while (!bytes_reader_at_end(&reader) && !reader.failed) {
+		bool is_match = bytes_read_u64(&reader) == type;
+		const unsigned char *value = bytes_read_blob(&reader, len);
+
+		if (is_match && !reader.failed)
+			return value ? value : (const unsigned char *)"";
+	}
+	return NULL;
+}
+
 /*
  * Loads the slot's certificates into the cache, unless they are already there. cache_clear() frees
  * them.
@@ -113,6 +138,39 @@ static struct result find(
 	return is_ok(result) ? refuse_handle(CKR_OBJECT_HANDLE_INVALID, object) : result;
 }
 
+/* Returns a hash of the certificate's CKA_VALUE, which never changes. */
+static uint32_t fingerprint_of(const struct certificate *certificate)
+{
+	size_t len = 0;
+	const unsigned char *value = find_pair(&certificate->attributes, CKA_VALUE, &len);
+
+	return value ? names_hash((const char *)value, len) : 0;
+}
+
+struct result certificate_store_bind(const struct session *session, CK_OBJECT_HANDLE object)
+{
+	const struct certificate *certificate = NULL;
+	const struct result result = find(session, object, &certificate);
+	CK_OBJECT_HANDLE handle;
+
+	return is_ok(result) ? handle_bind(session, object, fingerprint_of(certificate), &handle)
+			     : result;
+}
+
+/*
+ * Finds a certificate to change or delete. In an estate from version 0.11.0 or earlier, an ID can
+ * name another certificate after an HSM fails or returns, and the handle is then invalid.
+ */
+static struct result find_bound(
+    const struct session *session, CK_OBJECT_HANDLE object, const struct certificate **found)
+{
+	const struct result result = find(session, object, found);
+
+	if (is_ok(result) && handle_is_stale(session->slot, object, fingerprint_of(*found)))
+		return refuse_handle(CKR_OBJECT_HANDLE_INVALID, object);
+	return result;
+}
+
 struct result certificate_store_id_at(
     const struct session *session, size_t index, CK_OBJECT_HANDLE *object)
 {
@@ -122,30 +180,6 @@ struct result certificate_store_id_at(
 		      ? FIRST_CERTIFICATE + module.certificates.certificates[index].reference
 		      : 0;
 	return result;
-}
-
-/* A certificate's attributes are serialized as a sequence of type-value pairs. */
-
-static void append_pair(struct bytes *pairs, CK_ATTRIBUTE_TYPE type, const void *value, size_t len)
-{
-	bytes_append_u64(pairs, type);
-	bytes_append_blob(pairs, value, len);
-}
-
-static const unsigned char *find_pair(
-    const struct bytes *pairs, CK_ATTRIBUTE_TYPE type, size_t *len)
-{
-	struct bytes_reader reader;
-
-	bytes_reader_init(&reader, pairs->data, pairs->len);
-	while (!bytes_reader_at_end(&reader) && !reader.failed) {
-		bool is_match = bytes_read_u64(&reader) == type;
-		const unsigned char *value = bytes_read_blob(&reader, len);
-
-		if (is_match && !reader.failed)
-			return value ? value : (const unsigned char *)"";
-	}
-	return NULL;
 }
 
 static struct result append_check_value(const struct bytes *pairs, struct bytes *value)
@@ -260,18 +294,12 @@ static struct result check_all(const struct raw_template *raw, bool is_new)
 }
 
 /*
- * Creates or updates a certificate. 'before' is the existing certificate, or NULL for a new one.
- * Attributes in the template replace the existing values.
+ * Serializes the attributes of a template. Attributes that the template omits are copied from
+ * 'before', which is NULL for a new certificate.
  */
-static struct result put(const struct session *session, const struct certificate *before,
-    const struct raw_template *raw, uint32_t *reference)
+static int serialize(const struct certificate *before, const struct raw_template *raw,
+    struct bytes *pairs, struct error *err)
 {
-	struct certificate certificate = {.reference = before ? before->reference : 0};
-	struct error err = ERROR_INIT;
-	struct result result = certificate_store_count_call(session, CERTIFICATE_WRITE);
-
-	if (!is_ok(result))
-		return result;
 	for (size_t i = 0; i < N_ATTRIBUTES; i++) {
 		const CK_ATTRIBUTE *given = template_find(raw, attributes[i].type);
 		size_t len = 0;
@@ -279,68 +307,95 @@ static struct result put(const struct session *session, const struct certificate
 		    before ? find_pair(&before->attributes, attributes[i].type, &len) : NULL;
 
 		if (given)
-			append_pair(
-			    &certificate.attributes, given->type, given->pValue, given->ulValueLen);
+			append_pair(pairs, given->type, given->pValue, given->ulValueLen);
 		else if (old)
-			append_pair(&certificate.attributes, attributes[i].type, old, len);
+			append_pair(pairs, attributes[i].type, old, len);
 	}
-	if (bytes_failed(&certificate.attributes))
-		result = refuse_memory();
-	else if (certificate_put(session_connection(session), &certificate, &err) != 0)
-		result = refuse_error(&err);
-	/* See pkcs11-certificate-storage-limits in the CloudHSM User Guide. */
-	if (err.code == ERR_KEY_LIMIT)
-		result = with_code(result, CKR_FUNCTION_FAILED);
-	*reference = certificate.reference;
-	bytes_done(&certificate.attributes);
+	return bytes_failed(pairs) ? error_raise(err, ERR_MEMORY) : 0;
+}
+
+static struct result add(
+    const struct session *session, const struct raw_template *raw, CK_OBJECT_HANDLE *object)
+{
+	struct certificate certificate = {.attributes = BYTES_INIT};
+	struct error err = ERROR_INIT;
+	struct result result;
+	int rc = serialize(NULL, raw, &certificate.attributes, &err);
+
+	if (rc == 0)
+		rc = certificate_put(session_connection(session), &certificate, &err);
 	cache_clear();
-	return result;
+	result = rc == 0 ? handle_bind(session, FIRST_CERTIFICATE + certificate.reference,
+			       fingerprint_of(&certificate), object)
+			 : refuse_error(&err);
+	bytes_done(&certificate.attributes);
+	/* See pkcs11-certificate-storage-limits in the CloudHSM User Guide. */
+	return rc == ERR_KEY_LIMIT ? with_code(result, CKR_FUNCTION_FAILED) : result;
 }
 
 struct result certificate_store_create(
     const struct session *session, const struct raw_template *raw, CK_OBJECT_HANDLE *object)
 {
 	struct result result = session->is_rw ? check_all(raw, true) : refuse_read_only();
-	uint32_t reference = 0;
 
 	for (size_t i = 0; is_ok(result) && i < N_ATTRIBUTES; i++) {
 		if (attributes[i].rule == RULE_REQUIRED && !template_find(raw, attributes[i].type))
 			result = refuse_missing(attributes[i].type);
 	}
 	if (is_ok(result))
-		result = put(session, NULL, raw, &reference);
-	return is_ok(result) ? handle_issue(session, FIRST_CERTIFICATE + reference, object)
-			     : result;
+		result = certificate_store_count_call(session, CERTIFICATE_WRITE);
+	return is_ok(result) ? add(session, raw, object) : result;
+}
+
+static int try_replace(const struct session *session, const struct certificate *old,
+    const struct raw_template *raw, struct error *err)
+{
+	struct bytes pairs = BYTES_INIT;
+	int rc = raw ? serialize(old, raw, &pairs, err) : 0;
+
+	if (rc == 0)
+		rc =
+		    certificate_replace(session_connection(session), old, raw ? &pairs : NULL, err);
+	bytes_done(&pairs);
+	cache_clear();
+	return rc;
+}
+
+/* Applies a template to a certificate, or deletes the certificate if 'raw' is NULL. */
+static struct result replace(
+    const struct session *session, CK_OBJECT_HANDLE object, const struct raw_template *raw)
+{
+	const struct certificate *old = NULL;
+	struct result result =
+	    session->is_rw ? find_bound(session, object, &old) : refuse_read_only();
+
+	if (is_ok(result) && raw)
+		result = check_all(raw, false);
+	if (is_ok(result))
+		result = certificate_store_count_call(session, CERTIFICATE_WRITE);
+	while (is_ok(result)) {
+		struct error err = ERROR_INIT;
+		const int rc = try_replace(session, old, raw, &err);
+
+		if (rc != ERR_KEY_NOT_SINGLE)
+			return rc == 0 ? RESULT_OK : refuse_error(&err);
+		/* Another process has just changed or deleted the certificate, so read it again. */
+		result = find_bound(session, object, &old);
+	}
+	return result;
 }
 
 struct result certificate_store_change(
     const struct session *session, CK_OBJECT_HANDLE object, const struct raw_template *raw)
 {
-	const struct certificate *certificate = NULL;
-	uint32_t reference;
-	struct result result =
-	    session->is_rw ? find(session, object, &certificate) : refuse_read_only();
-
-	if (is_ok(result))
-		result = check_all(raw, false);
-	return is_ok(result) ? put(session, certificate, raw, &reference) : result;
+	return replace(session, object, raw);
 }
 
 struct result certificate_store_delete(const struct session *session, CK_OBJECT_HANDLE object)
 {
-	const struct certificate *certificate = NULL;
-	struct error err = ERROR_INIT;
-	struct result result =
-	    session->is_rw ? find(session, object, &certificate) : refuse_read_only();
-	uint32_t reference = (uint32_t)(object - FIRST_CERTIFICATE);
+	const struct result result = replace(session, object, NULL);
 
 	if (is_ok(result))
-		result = certificate_store_count_call(session, CERTIFICATE_WRITE);
-	if (!is_ok(result))
-		return result;
-	cache_clear();
-	if (certificate_remove(session_connection(session), reference, &err) != 0)
-		return refuse_error(&err);
-	handle_forget(session->slot, object);
-	return RESULT_OK;
+		handle_forget(session->slot, object);
+	return result;
 }

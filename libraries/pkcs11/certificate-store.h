@@ -37,6 +37,11 @@ struct result certificate_store_read(const struct session *session, CK_OBJECT_HA
 struct result certificate_store_change(
     const struct session *session, CK_OBJECT_HANDLE object, const struct raw_template *raw);
 struct result certificate_store_delete(const struct session *session, CK_OBJECT_HANDLE object);
+/*
+ * Records that a search has found a certificate, so that its handle can't change or delete another
+ * certificate that has the same ID.
+ */
+struct result certificate_store_bind(const struct session *session, CK_OBJECT_HANDLE object);
 /* Sets *object to the ID of the certificate at 'index', or to 0 if 'index' is out of range. */
 struct result certificate_store_id_at(
     const struct session *session, size_t index, CK_OBJECT_HANDLE *object);

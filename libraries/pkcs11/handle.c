@@ -33,6 +33,7 @@ struct entry {
 	 * if localhsm's strict mode is off.
 	 */
 	bool is_issued;
+	uint32_t fingerprint; /* The value that handle_bind() recorded, or 0. */
 	/*
 	 * The value of module.cache_generation when this handle was last validated. A handle that
 	 * this library didn't issue must be validated again whenever that counter changes.
@@ -68,7 +69,7 @@ static struct result put(size_t slot, CK_OBJECT_HANDLE handle, bool is_issued)
 		entry = hash_table_reserve(&table.entries) ? malloc(sizeof(*entry)) : NULL;
 		if (!entry)
 			return refuse_memory();
-		entry->slot = slot;
+		*entry = (struct entry){.slot = slot};
 		hash_table_add(&table.entries, &entry->link, handle);
 	}
 	entry->is_issued = is_issued;
@@ -128,6 +129,26 @@ struct result handle_issue(const struct session *session, uint64_t object, CK_OB
 	assert(is_masked(table.mask)); /* handles_open() must have been called. */
 	*handle = masks ? object ^ table.mask : object;
 	return put(session->slot, *handle, true);
+}
+
+struct result handle_bind(
+    const struct session *session, uint64_t object, uint32_t fingerprint, CK_OBJECT_HANDLE *handle)
+{
+	const struct result result = handle_issue(session, object, handle);
+	struct entry *entry = find(session->slot, *handle);
+
+	if (entry)
+		entry->fingerprint = fingerprint;
+	return result;
+}
+
+bool handle_is_stale(size_t slot, uint64_t object, uint32_t fingerprint)
+{
+	const struct entry *entry = find(slot, object ^ table.mask);
+
+	if (!entry)
+		entry = find(slot, object);
+	return entry && entry->fingerprint != 0 && entry->fingerprint != fingerprint;
 }
 
 struct result handle_resolve(const struct session *session, CK_OBJECT_HANDLE *handle, CK_RV code)

@@ -20,6 +20,11 @@ void handles_close(void);
  */
 struct result handle_issue(
     const struct session *session, uint64_t object, CK_OBJECT_HANDLE *handle);
+/* Works like handle_issue(), and also records a fingerprint of the object's contents. */
+struct result handle_bind(
+    const struct session *session, uint64_t object, uint32_t fingerprint, CK_OBJECT_HANDLE *handle);
+/* Returns true if handle_bind() last recorded a different fingerprint for the object. */
+bool handle_is_stale(size_t slot, uint64_t object, uint32_t fingerprint);
 /*
  * Replaces the application's handle in *handle with the object's ID. Returns 'code' if the handle
  * is invalid. Success doesn't guarantee that the object exists.

@@ -446,29 +446,32 @@ static struct result search_keys(
 	return rc == 0 ? RESULT_OK : refuse_error(&err);
 }
 
-/* Appends the matching certificates to the search results, after the keys. */
-static struct result search_certificates(
-    struct session *session, const CK_ATTRIBUTE *template, CK_ULONG count)
+static struct result append_certificate(struct session *session, CK_OBJECT_HANDLE object)
 {
-	uint64_t *grown = reallocarray(
-	    session->found, session->n_found + CERTIFICATES_MAX, sizeof(*session->found));
-	CK_OBJECT_HANDLE object = 0;
-	struct result result;
+	uint64_t *grown = reallocarray(session->found, session->n_found + 1, sizeof(*grown));
 
 	if (!grown)
 		return refuse_memory();
 	session->found = grown;
-	result = certificate_store_count_call(session, CERTIFICATE_READ);
-	if (!is_ok(result))
-		return result;
-	for (size_t i = 0; i < CERTIFICATES_MAX; i++) {
+	grown[session->n_found++] = object;
+	return certificate_store_bind(session, object);
+}
+
+/* Appends the matching certificates to the search results, after the keys. */
+static struct result search_certificates(
+    struct session *session, const CK_ATTRIBUTE *template, CK_ULONG count)
+{
+	struct result result = certificate_store_count_call(session, CERTIFICATE_READ);
+	CK_OBJECT_HANDLE object = 0;
+
+	for (size_t i = 0; is_ok(result); i++) {
 		result = certificate_store_id_at(session, i, &object);
-		if (!is_ok(result) || object == 0)
-			return result;
+		if (object == 0)
+			break;
 		if (!find_difference(session, object, NULL, template, count))
-			grown[session->n_found++] = object;
+			result = append_certificate(session, object);
 	}
-	return RESULT_OK;
+	return result;
 }
 
 static void report_near_miss(const struct session *session, struct search *search)

@@ -1,13 +1,25 @@
-/* This file stores application certificates on every HSM of a cluster. */
+/*
+ * This file stores application certificates. A cluster has one set of certificates (see the guess
+ * CERTIFICATE_STORAGE). Each HSM's partition has a copy of the set, so that backups and new HSMs
+ * include it. A write changes all copies in one transaction, even on HSMs that are unreachable or
+ * still joining, so a read can use any HSM.
+ *
+ * In an estate from version 0.11.0 or earlier, HSMs can have different certificates under one
+ * reference. A write therefore affects only exact copies of the certificate that the caller read.
+ */
 #include "client/private.h"
 
 #include "base/time.h"
 #include "client/fault.h"
 #include "localhsm/certificate.h"
+#include "store/rows/estate.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+
+/* Earlier releases add 1 to the highest reference, and the result must not exceed INT_MAX. */
+#define REFERENCE_MAX (UINT32_C(1) << 30)
 
 static const struct {
 	const char *setting;
@@ -89,59 +101,145 @@ int certificate_list(struct connection *connection, struct certificate **certifi
 	return rc;
 }
 
-/*
- * Assigns a reference number to a new certificate, or fails if the cluster can't store more
- * certificates. Checks only the first HSM, because all HSMs should have the same certificates.
- */
-static int put_before(struct connection *connection, struct fan_out *fan_out, struct error *err)
-{
-	struct certificate *certificate = fan_out->context, *all = NULL;
-	size_t count = 0;
-	int rc = partition_certificate_list(&connection->links[0].partition, &all, &count, err);
+/* An addition, a change, or a deletion of one certificate. */
+struct certificate_write {
+	const struct certificate *old;  /* NULL for an addition. */
+	const struct bytes *attributes; /* NULL for a deletion. */
+	uint32_t reference;             /* Output: the reference of the added certificate. */
+	struct partition *partitions;
+	size_t n_partitions;
+};
 
-	if (!rc && certificate->reference == 0 && count >= CERTIFICATES_MAX) {
-		rc = error_raise(err, ERR_KEY_LIMIT);
-		error_advise(err,
-		    "A cluster can store at most %d certificates. Delete "
-		    "certificates that you no longer need.",
-		    CERTIFICATES_MAX);
-	} else if (!rc && certificate->reference == 0) {
-		certificate->reference = count ? all[count - 1].reference + 1 : 1;
+/* Opens the partitions of all HSMs that have the cluster's data. The caller frees the array. */
+static int open_partitions(
+    const struct connection *connection, struct certificate_write *write, struct error *err)
+{
+	struct store *store = connection->client->store;
+	struct hsm_row *hsms = NULL;
+	size_t count = 0;
+	int rc = store_hsm_list(store, connection->cluster_id, &hsms, &count, err);
+
+	write->n_partitions = 0;
+	write->partitions = calloc(count + 1, sizeof(*write->partitions));
+	if (rc == 0 && !write->partitions)
+		rc = error_raise(err, ERR_MEMORY);
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		if (hsms[i].partition != 0 && hsms[i].state != HSM_DEGRADED)
+			rc = partition_open(store, hsms[i].partition,
+			    &write->partitions[write->n_partitions++], err);
 	}
-	certificates_free(all, count);
+	free(hsms);
 	return rc;
 }
 
-static int put_each(struct hsm_link *link, void *context, struct error *err)
+/*
+ * References are random, so that a deleted certificate's handle doesn't name a later certificate. A
+ * stored counter would repeat its values after a snapshot is loaded.
+ */
+static int choose_reference(
+    const struct ports *ports, struct certificate_write *write, struct error *err)
 {
-	return partition_certificate_put(&link->partition, context, err);
+	bool is_taken;
+	int rc;
+
+	do {
+		uint32_t random = 0;
+
+		rc = ports_random(ports, &random, sizeof(random), err);
+		write->reference = random % REFERENCE_MAX + 1;
+		is_taken = false;
+		for (size_t i = 0; rc == 0 && !is_taken && i < write->n_partitions; i++)
+			rc = partition_certificate_exists(
+			    &write->partitions[i], write->reference, NULL, &is_taken, err);
+	} while (rc == 0 && is_taken);
+	return rc;
+}
+
+static int add_copies(const struct ports *ports, struct certificate_write *write, struct error *err)
+{
+	int rc = choose_reference(ports, write, err);
+
+	for (size_t i = 0; rc == 0 && i < write->n_partitions; i++)
+		rc = partition_certificate_put(&write->partitions[i],
+		    &(struct certificate){write->reference, *write->attributes}, err);
+	return rc;
+}
+
+static int replace_copies(const struct certificate_write *write, struct error *err)
+{
+	const struct certificate *old = write->old;
+	size_t n_copies = 0;
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < write->n_partitions; i++) {
+		struct partition *partition = &write->partitions[i];
+		bool has_copy = false;
+
+		rc = partition_certificate_exists(
+		    partition, old->reference, &old->attributes, &has_copy, err);
+		if (rc != 0 || !has_copy)
+			continue;
+		n_copies++;
+		if (write->attributes)
+			rc = partition_certificate_put(partition,
+			    &(struct certificate){old->reference, *write->attributes}, err);
+		else
+			rc = partition_certificate_remove(partition, old->reference, err);
+	}
+	return rc == 0 && n_copies == 0 ? error_raise(err, ERR_KEY_NOT_SINGLE, "0") : rc;
+}
+
+static int write_copies(struct connection *connection, struct fan_out *fan_out, struct error *err)
+{
+	struct certificate_write *write = fan_out->context;
+	int rc =
+	    partition_certificate_check_write(&connection->links[0].partition, !write->old, err);
+
+	if (rc != 0)
+		return rc;
+	rc = open_partitions(connection, write, err);
+	if (rc == 0)
+		rc = write->old ? replace_copies(write, err)
+				: add_copies(connection->client->ports, write, err);
+	free(write->partitions);
+	return rc;
+}
+
+static int acknowledge(struct hsm_link *link UNUSED, void *context UNUSED, struct error *err UNUSED)
+{
+	return 0;
+}
+
+/* The write is sent as a fan-out, so that injected faults and drills can make it fail. */
+static int send_write(
+    struct connection *connection, struct certificate_write *write, struct error *err)
+{
+	struct fan_out fan_out = {
+	    .kind = write->attributes ? "certificate-store" : "certificate-delete",
+	    .before = write_copies,
+	    .each = acknowledge,
+	    .context = write,
+	    .all_or_none = true,
+	    .durability = STORE_FLUSH,
+	    .remedy = REMEDY_NONE};
+
+	return connection_fan_out(connection, &fan_out, err);
 }
 
 int certificate_put(
     struct connection *connection, struct certificate *certificate, struct error *err)
 {
-	struct fan_out fan_out = {.kind = "certificate-store",
-	    .before = put_before,
-	    .each = put_each,
-	    .context = certificate,
-	    .durability = STORE_FLUSH};
+	struct certificate_write write = {.attributes = &certificate->attributes};
+	const int rc = send_write(connection, &write, err);
 
-	return connection_fan_out(connection, &fan_out, err);
+	if (rc == 0)
+		certificate->reference = write.reference;
+	return rc;
 }
 
-static int remove_each(struct hsm_link *link, void *context, struct error *err)
+int certificate_replace(struct connection *connection, const struct certificate *old,
+    const struct bytes *attributes, struct error *err)
 {
-	const uint32_t *reference = context;
-
-	return partition_certificate_remove(&link->partition, *reference, err);
-}
-
-int certificate_remove(struct connection *connection, uint32_t reference, struct error *err)
-{
-	struct fan_out fan_out = {.kind = "certificate-delete",
-	    .each = remove_each,
-	    .context = &reference,
-	    .durability = STORE_FLUSH};
-
-	return connection_fan_out(connection, &fan_out, err);
+	return send_write(
+	    connection, &(struct certificate_write){.old = old, .attributes = attributes}, err);
 }

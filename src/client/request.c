@@ -94,7 +94,9 @@ static int raise_fault(const struct fan_out *fan_out, const char *hsms, struct e
 	error_advise(err, "%s %s an injected fault that rejects changes. Run 'localhsm fault "
 	    "list' to see it.%s", hsms,
 	    fan_out->faulted == 1 ? "has" : "have",
-	    fan_out->failed_on_some ? "" : " The other HSMs applied the change.");
+	    fan_out->failed_on_some || fan_out->all_or_none
+		? ""
+		: " The other HSMs applied the change.");
 	return (int)err->code;
 }
 
@@ -197,9 +199,7 @@ static enum leniency_id leniency_of_rollback(const struct fan_out *fan_out)
 {
 	const char *kind = fan_out->kind ? fan_out->kind : "";
 
-	return starts_with(kind, "key-") || starts_with(kind, "certificate-")
-		   ? LENIENCY_ROLLBACK_OF_KEYS
-		   : LENIENCY_ROLLBACK_ON_ALL_HSMS;
+	return starts_with(kind, "key-") ? LENIENCY_ROLLBACK_OF_KEYS : LENIENCY_ROLLBACK_ON_ALL_HSMS;
 }
 
 /* Whether the HSMs that accepted a request keep it, although another one has failed it. */

@@ -882,11 +882,17 @@ MUST_CHECK int partition_verify(const struct partition *partition,
 
 /*
  * The following functions manage the application certificates in an HSM.
- * partition_certificate_list() returns ERR_POLICY if the HSM type can't store certificates. The
- * other functions don't check the HSM type.
+ * partition_certificate_list() and partition_certificate_check_write() return ERR_POLICY if the HSM
+ * type can't store certificates. The other functions enforce no rules.
  */
 MUST_CHECK int partition_certificate_list(const struct partition *partition,
     struct certificate **certificates, size_t *count, struct error *err);
+/* Checks that the HSM accepts changes, and that it has room if the certificate is new. */
+MUST_CHECK int partition_certificate_check_write(
+    const struct partition *partition, bool is_new, struct error *err);
+/* Looks for a certificate by its reference. Unless 'attributes' is NULL, they must match too. */
+MUST_CHECK int partition_certificate_exists(const struct partition *partition, uint32_t reference,
+    const struct bytes *attributes, bool *exists, struct error *err);
 MUST_CHECK int partition_certificate_put(
     struct partition *partition, const struct certificate *certificate, struct error *err);
 MUST_CHECK int partition_certificate_remove(

@@ -74,7 +74,7 @@ int store_certificate_list(struct store *store, int64_t partition, struct certif
 	struct db_rows *s = NULL;
 	int rc = db_query(store->db, err, &s,
 	    "SELECT reference, attributes, mac FROM certificate WHERE partition = ? ORDER BY "
-	    "reference",
+	    "number",
 	    "i", partition);
 
 	return rc ? rc : sql_list(store, s, &reader, &partition, rows, count, err);

@@ -14,7 +14,7 @@
 /* Inserts a certificate, or replaces the existing one that has the same reference number. */
 MUST_CHECK int store_certificate_put(
     struct store *store, int64_t partition, const struct certificate *row, struct error *err);
-/* Lists the certificates, sorted by reference number. Free the result with certificates_free(). */
+/* Lists the certificates, oldest first. Free the result with certificates_free(). */
 MUST_CHECK int store_certificate_list(struct store *store, int64_t partition,
     struct certificate **rows, size_t *count, struct error *err);
 MUST_CHECK int store_certificate_remove(

@@ -338,8 +338,7 @@ START_TEST(hsms_that_disagree_are_inconsistent)
 		succeed(user_change_password(
 		    connection, "alice", ROLE_CRYPTO_USER, &password, NULL, &err));
 	}
-	expect("inconsistent: a certificate object in CLUSTER exists on only 1 of 2 HSMs\n"
-	       "inconsistent: the key \"renamed\" (owner alice) in CLUSTER differs between HSMs in "
+	expect("inconsistent: the key \"renamed\" (owner alice) in CLUSTER differs between HSMs in "
 	       "label, derive, sign\n"
 	       "inconsistent: the user \"alice\" in CLUSTER differs between HSMs in password\n"
 	       "inconsistent: the user \"bob\" in CLUSTER exists on only 1 of 2 HSMs\n");
