@@ -49,7 +49,8 @@ struct result make_finish_key(struct session *session, const struct template *te
 
 	if (rc != 0)
 		return refuse_creation(template, err);
-	result = template->key_template.session ? session_own(session, view->reference) : RESULT_OK;
+	result =
+	    key_view_flag(view, ATTR_TOKEN) ? RESULT_OK : session_own(session, view->reference);
 	if (is_ok(result))
 		result = handle_issue(session, view->reference, key);
 	usage_check_new_key(view, template);

@@ -125,6 +125,20 @@ class ProtectedAttributesTest(p.Pkcs11Case):
         self.assertUnprotected(copy)
         self.assertRaises(ck.Refused, self.session.wrap, PADDED, key, copy)
 
+    def test_unwrap_template_supplies_the_label_and_id_and_checks_the_length(self):
+        inner = ck.template({ck.LABEL: "given", ck.ID: b"\0\1", ck.VALUE_LEN: 32})
+        key = self.wrapping_key("naming", {UNWRAP_TEMPLATE: inner})
+
+        def unwrap(payload, more):
+            return self.session.unwrap(PADDED, key, self.session.wrap(PADDED, key, payload), {**p.AES_KEY, **more})
+
+        for more in {}, {ck.LABEL: "given"}, {ck.ID: b"\0\1"}:
+            copy = unwrap(self.key, more)
+            self.assertEqual([b"given", b"\0\1"], [self.session.get(copy, type_) for type_ in (ck.LABEL, ck.ID)])
+        short = self.aes({ck.VALUE_LEN: 16})
+        for payload, more in (self.key, {ck.LABEL: "other"}), (self.key, {ck.ID: b"\2"}), (short, {}):
+            self.refuses(ck.TEMPLATE_INCONSISTENT, "unwrap template", lambda: unwrap(payload, more))
+
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)

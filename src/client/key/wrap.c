@@ -240,6 +240,8 @@ int key_unwrap(struct connection *connection, const struct wrap_parameters *para
 	if (!rc)
 		rc = unwrap_material(connection, parameters, filter, type, class, wrapped,
 		    wrapped_len, &unwrapping, &material, &conditions, err);
+	if (!rc && class == KEY_CLASS_SECRET)
+		key.view.key_length_bytes = (uint32_t)material.len;
 	if (!rc)
 		rc = key_conditions_apply(&conditions, template->attributes, &key, err);
 	if (!rc && class == KEY_CLASS_PRIVATE)

@@ -107,7 +107,8 @@ static bool is_given(const struct attribute_list *given, enum key_attribute attr
  * Sets a Boolean attribute of a new key, but only if the user could also have requested the value
  * directly. A key that is being shared can't become a session key.
  */
-static int assign(const struct key_condition *condition, struct key_object *key, struct error *err)
+static int assign_flag(
+    const struct key_condition *condition, struct key_object *key, struct error *err)
 {
 	struct attribute_value value = {
 	    .attribute = condition->attribute, .flag = condition->number != 0};
@@ -128,6 +129,22 @@ static int assign(const struct key_condition *condition, struct key_object *key,
 	return rc;
 }
 
+/* Sets an attribute that the user omitted. A key's class, type, and length can't be set. */
+static int assign(const struct key_condition *condition, struct key_object *key, struct error *err)
+{
+	if (condition->attribute == ATTR_LABEL && key->view.label[0] == '\0' &&
+	    condition->text[0] != '\0')
+		return key_rules_label(key, condition->text, err);
+	if (condition->attribute == ATTR_ID && key->view.id_len == 0) {
+		struct attribute_value id = {.attribute = ATTR_ID, .binary = condition->binary};
+
+		return key_rules_apply(key, KEY_UNWRAPPED, &(struct attribute_list){&id, 1}, err);
+	}
+	if (key_attribute_kind(condition->attribute) == ATTRIBUTE_BOOL)
+		return assign_flag(condition, key, err);
+	return 0;
+}
+
 int key_conditions_apply(const struct bytes *conditions, const struct attribute_list *given,
     struct key_object *key, struct error *err)
 {
@@ -141,8 +158,7 @@ int key_conditions_apply(const struct bytes *conditions, const struct attribute_
 		const struct key_filter one = {&condition, 1};
 
 		rc = read_condition(&reader, &condition, text, err);
-		if (rc == 0 && key_attribute_kind(condition.attribute) == ATTRIBUTE_BOOL &&
-		    !is_given(given, condition.attribute))
+		if (rc == 0 && !is_given(given, condition.attribute))
 			rc = assign(&condition, key, err);
 		if (rc == 0 && !key_filter_matches(&one, &key->view))
 			rc = error_raise(err, ERR_UNWRAP_TEMPLATE);

@@ -27,9 +27,10 @@ MUST_CHECK int key_conditions_match(
 MUST_CHECK int key_conditions_read(
     const struct bytes *conditions, struct key_filter *filter, struct error *err);
 /*
- * Applies an unwrap template to a new key. The template sets each Boolean attribute that the user
- * didn't specify in 'given'. Returns ERR_ATTRIBUTE_VALUE if a crypto user can't request such a
- * value, and ERR_UNWRAP_TEMPLATE if the resulting key doesn't match the template.
+ * Applies an unwrap template to a new key, whose length must be set if it is a secret key. The
+ * template supplies a missing label, and any ID or Boolean attribute that isn't in 'given'. Returns
+ * ERR_ATTRIBUTE_VALUE if a crypto user can't request such a value, and ERR_UNWRAP_TEMPLATE if the
+ * resulting key doesn't match the template.
  */
 MUST_CHECK int key_conditions_apply(const struct bytes *conditions,
     const struct attribute_list *given, struct key_object *key, struct error *err);
