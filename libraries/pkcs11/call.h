@@ -92,9 +92,9 @@ struct result call_request(
 		struct session *s = NULL;                                                          \
 		struct result result = call_enter(kind);                                           \
 		if (is_ok(result))                                                                 \
-			result = session_find((handle), &s);                                       \
+			result = session_begin_call((handle), &s);                                 \
 		if (is_ok(result))                                                                 \
-			result = (expression);                                                     \
+			result = session_end_call(s, (expression));                                \
 		return call_leave_session(__func__, before, (handle), s, result);                  \
 	} while (0)
 

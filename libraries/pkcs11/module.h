@@ -75,6 +75,11 @@ struct session {
 	 * is reused, so that a stale handle doesn't match the new session.
 	 */
 	uint16_t generation;
+	/*
+	 * The number of running calls. Another thread can close the session while a call has
+	 * released the mutex, so the structure is cleared and reused only when this number is 0.
+	 */
+	unsigned n_calls;
 	size_t slot;
 	struct hash_link link; /* Link in the module.open hash table. */
 	struct operation sign, verify, digest, encrypt, decrypt;
@@ -145,7 +150,7 @@ struct result session_open(CK_SLOT_ID slot_id, CK_FLAGS flags, CK_SESSION_HANDLE
  * out. Does nothing if the session is already closed.
  */
 void session_close(struct session *session);
-/* Frees an open session without contacting the HSMs. */
+/* Closes an open session without contacting the HSMs. */
 void session_drop(struct session *session);
 void session_close_all(size_t slot);
 #define refuse_read_only()                                                                         \
@@ -163,6 +168,13 @@ void session_disown(size_t slot, uint64_t handle);
  * Looks up an open session. Returns CKR_SESSION_HANDLE_INVALID if there is none with this handle.
  */
 struct result session_find(CK_SESSION_HANDLE handle, struct session **session);
+/* Works like session_find(), and keeps the structure valid until session_end_call(). */
+struct result session_begin_call(CK_SESSION_HANDLE handle, struct session **session);
+/*
+ * Returns the call's result. If the session was closed during the call, destroys any session keys
+ * that the call created, and replaces a failure with CKR_SESSION_CLOSED.
+ */
+struct result session_end_call(struct session *session, struct result result);
 CK_SESSION_HANDLE session_handle(const struct session *session);
 struct result session_info(const struct session *session, CK_SESSION_INFO *info);
 /* Implements C_Login. The PIN has the form "username:password". */

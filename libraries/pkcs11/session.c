@@ -75,7 +75,7 @@ struct result session_open(CK_SLOT_ID id, CK_FLAGS flags, CK_SESSION_HANDLE *han
 	for (; module.first_free < SESSIONS_MAX; module.first_free++) {
 		struct session *session = &module.sessions[module.first_free];
 
-		if (session->is_open)
+		if (session->is_open || session->n_calls > 0)
 			continue;
 		*session = (struct session){.is_open = true,
 		    .is_rw = (flags & CKF_RW_SESSION) != 0,
@@ -175,22 +175,54 @@ static void destroy_keys(struct session *session)
 	}
 }
 
-void session_drop(struct session *session)
+/* Frees the state of a closed session, and makes its structure available again. */
+static void release(struct session *session)
 {
 	const size_t number = (size_t)(session - module.sessions);
 
-	risk_track_session(&module.application, session_handle(session), RISK_DROPPED);
-	forget_keys(session);
 	operation_end(&session->sign);
 	operation_end(&session->verify);
 	operation_end(&session->digest);
 	operation_end(&session->encrypt);
 	operation_end(&session->decrypt);
 	free(session->found);
-	hash_table_remove(&module.open, &session->link);
 	*session = (struct session){.generation = session->generation, .slot = session->slot};
 	if (number < module.first_free)
 		module.first_free = number;
+}
+
+void session_drop(struct session *session)
+{
+	risk_track_session(&module.application, session_handle(session), RISK_DROPPED);
+	forget_keys(session);
+	hash_table_remove(&module.open, &session->link);
+	session->is_open = false;
+	if (session->n_calls == 0)
+		release(session);
+}
+
+struct result session_begin_call(CK_SESSION_HANDLE handle, struct session **session)
+{
+	const struct result result = session_find(handle, session);
+
+	if (is_ok(result))
+		(*session)->n_calls++;
+	return result;
+}
+
+struct result session_end_call(struct session *session, struct result result)
+{
+	session->n_calls--;
+	if (session->is_open)
+		return result;
+	destroy_keys(session);
+	if (session->n_calls == 0)
+		release(session);
+	/* A success must be reported, because the call may have created or deleted a token key. */
+	if (is_ok(result))
+		return result;
+	return refuse(CKR_SESSION_CLOSED, "Another thread closed the session during this call" FIX
+					  "Close a session only after its calls have returned");
 }
 
 /* Closing the last session of a slot also logs the user out. */

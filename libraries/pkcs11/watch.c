@@ -153,7 +153,7 @@ bool watch_session_call(
 		return false;
 	if (code == CKR_SESSION_HANDLE_INVALID)
 		check_inherited_handle(handle);
-	if (!session)
+	if (!session || !session->is_open)
 		return false;
 	if (code != CKR_OK) {
 		watch_failure(name, session, code);
