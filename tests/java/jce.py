@@ -175,6 +175,13 @@ class Estates(JavaTest):
             self.assertEqual(3, max(pool.map(self.keys_after, ["-Dlocalhsm.jce.estate=kept"] * 3)))
 
     @local_only("the provider makes a local estate")
+    def test_estate_is_created_again_after_destroy(self):
+        self.start()
+        self.assertEqual(1, self.keys_after("-Dlocalhsm.jce.estate=kept", "-Dlocalhsm.jce.hsms=1"))
+        self.estate.lab_command("destroy", "--yes", env={**self.unconfigured, "LOCALHSM_HOME": "kept"})
+        self.assertEqual(1, self.keys_after("-Dlocalhsm.jce.estate=kept"))
+
+    @local_only("the provider makes a local estate")
     def test_first_successful_login_can_occur_in_a_later_jvm(self):
         self.start()
         kept = "-Dlocalhsm.jce.estate=kept"

@@ -130,6 +130,15 @@ int run_make_estate(struct call *call)
 	const struct marker marker = marker_of(directory);
 	int rc = begin(call, directory, &host);
 
+	/*
+	 * Don't lock a finished configuration, which might be read-only. If the marker exists,
+	 * another JVM may still be creating the cluster, and open_lab() waits for that JVM.
+	 */
+	if (rc == 0 && config_state_at(host.home.client) == CONFIG_CONFIGURED &&
+	    access(marker.path, F_OK) != 0) {
+		host_close(&host);
+		return 0;
+	}
 	if (rc == 0)
 		rc = open_lab(&host, &lab, &call->err);
 	if (rc == 0 && config_is_template(host.config))

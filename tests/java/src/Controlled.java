@@ -12,14 +12,17 @@ import com.amazonaws.cloudhsm.jce.provider.OptionalParameters;
 import com.amazonaws.cloudhsm.jce.provider.attributes.EcParams;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
+import java.io.ByteArrayOutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.InvalidAlgorithmParameterException;
 import java.security.InvalidKeyException;
 import java.security.Key;
+import java.security.KeyPair;
 import java.security.KeyStore;
 import java.security.Provider;
 import java.security.Security;
+import java.security.cert.Certificate;
 import java.security.interfaces.ECPublicKey;
 import java.time.Duration;
 import java.util.List;
@@ -28,6 +31,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import javax.crypto.SecretKey;
 import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.SecretKeySpec;
+import javax.security.auth.Destroyable;
 import javax.security.auth.login.LoginException;
 import localhsm.junit.LocalHsm;
 
@@ -48,7 +52,7 @@ class Controlled extends Program {
             byte[] code = mac(hsm(), "AESCMAC", key, DATA);
             System.setProperty("HSM_USER", "alice");
             System.setProperty("HSM_PASSWORD", PASSWORD);
-            Provider implicit = new CloudHsmProvider();
+            CloudHsmProvider implicit = new CloudHsmProvider();
             System.clearProperty("HSM_USER");
             SecretKey unused = aes("unused", true);
             estate.fault(LocalHsm.Fault.UNREACHABLE, 1);
@@ -64,7 +68,9 @@ class Controlled extends Program {
             generate(implicit, "HmacSHA1");
             same(code, mac(hsm(), "AESCMAC", key, DATA));
             keyCache(estate);
-            logoutDuringOutage(estate);
+            logoutDuringOutage(estate, implicit);
+            storeAfterFailures(estate);
+            aliasOfDeletedKey();
             throttling(estate, key);
             lostAndLateAnswers(estate);
             leniencies(estate);
@@ -102,12 +108,58 @@ class Controlled extends Program {
         estate.clearFaults();
     }
 
-    private void logoutDuringOutage(LocalHsm estate) throws Exception {
+    private void logoutDuringOutage(LocalHsm estate, CloudHsmProvider implicit) throws Exception {
         estate.fault(LocalHsm.Fault.UNREACHABLE);
         refused(ProviderException.class, LOST, hsm()::logout);
+        refused(ProviderException.class, LOST, implicit::logout);
         estate.clearFaults();
         refused(AuthenticationException.class, "", () -> aes("after the logout", false));
         hsm().login(null, pin("bob:" + PASSWORD));
+        implicit.login(null, pin("alice:" + PASSWORD));
+    }
+
+    private void storeAfterFailures(LocalHsm estate) throws Exception {
+        KeyStoreWithAttributes store = keyStore();
+        SecretKeySpec clear = new SecretKeySpec(random(16), "AES");
+        for (String alias : List.of("lost", "also lost", "added again")) {
+            store.setKeyEntry(alias, clear, null, null);
+        }
+        estate.fault(LocalHsm.Fault.UNREACHABLE).clearFaults();
+        store.setKeyEntry("added again", clear, null, null);
+        ByteArrayOutputStream file = new ByteArrayOutputStream();
+        Exception lost =
+                refused(KeyUsageException.class, "Key not found", () -> store.store(file, PASSWORD.toCharArray()));
+        check(lost.getCause().getMessage().contains("\"lost\""), "the cause names the alias");
+        same(1, lost.getSuppressed().length);
+        check(file.size() > 0, "the file was written");
+        sameKey(clear, store.getKey(map("LABEL", "added again", "TOKEN", true)));
+        store.store(null, null);
+
+        store.setKeyEntry("lost", clear, null, null);
+        estate.throttle(4);
+        file.reset();
+        refused(InternalException.class, BUSY, () -> store.store(file, PASSWORD.toCharArray()));
+        check(file.size() > 0, "the file was written");
+        store.store(null, null);
+        sameKey(clear, store.getKey(map("LABEL", "lost", "TOKEN", true)));
+    }
+
+    private void aliasOfDeletedKey() throws Exception {
+        KeyStore store = keyStore();
+        KeyPair pair = software("EC");
+        Certificate[] chain = certify(pair.getPublic(), pair.getPrivate(), "SHA256withECDSA");
+        Action addAndDestroy = () -> {
+            store.setKeyEntry("web", pair.getPrivate(), null, chain);
+            ((Destroyable) store.getKey("web", null)).destroy();
+        };
+        addAndDestroy.run();
+        store.deleteEntry("web");
+        check(!store.containsAlias("web"), "the alias is free");
+        store.store(null, null);
+        addAndDestroy.run();
+        store.setKeyEntry("web", new SecretKeySpec(random(16), "AES"), null, null);
+        same(null, store.getCertificateChain("web"));
+        store.store(null, null);
     }
 
     /**

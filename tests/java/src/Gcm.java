@@ -1,8 +1,11 @@
+import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
+import java.io.ByteArrayOutputStream;
 import java.security.InvalidAlgorithmParameterException;
 import java.security.Provider;
 import java.util.Arrays;
 import javax.crypto.AEADBadTagException;
 import javax.crypto.Cipher;
+import javax.crypto.CipherOutputStream;
 import javax.crypto.IllegalBlockSizeException;
 import javax.crypto.SecretKey;
 import javax.crypto.spec.GCMParameterSpec;
@@ -43,9 +46,30 @@ class Gcm extends Program {
             same(new byte[length], opener.doFinal(sealed));
         }
         refused(IllegalBlockSizeException.class, "at most 16000", () -> ours.doFinal(new byte[16001]));
+        refused(InternalException.class, "at most 16000", () -> stream(ours, new byte[16001]));
+        byte[] streamed = stream(ours, new byte[16000]);
+        Cipher reader = cipher(hsm(), NAME, Cipher.DECRYPT_MODE, key, new GCMParameterSpec(128, ours.getIV()));
+        refused(InternalException.class, "at most 16000", () -> stream(reader, new byte[16017]));
+        same(new byte[16000], stream(reader, streamed));
+        // An application's own call gets the checked exception, even if a stream is further up the stack.
+        new CipherOutputStream(new ByteArrayOutputStream() {
+            @Override
+            public void close() {
+                ours.update(new byte[16001]);
+                refused(IllegalBlockSizeException.class, "at most 16000", ours::doFinal);
+            }
+        }, ours).close();
         refused(InvalidAlgorithmParameterException.class, "128-bit",
                 () -> ours.init(Cipher.ENCRYPT_MODE, key, new GCMParameterSpec(96, new byte[12])));
         forbidden("encrypt",
                 () -> ours.init(Cipher.ENCRYPT_MODE, generate(hsm(), "AES", "SIZE", 128, "ENCRYPT", false)));
+    }
+
+    private static byte[] stream(Cipher cipher, byte[] data) throws Exception {
+        ByteArrayOutputStream file = new ByteArrayOutputStream();
+        try (CipherOutputStream out = new CipherOutputStream(file, cipher)) {
+            out.write(data);
+        }
+        return file.toByteArray();
     }
 }

@@ -73,6 +73,16 @@ public final class Caller {
         return frames.stream().anyMatch(frame -> frame.getClassName().startsWith("sun.security.ssl."));
     }
 
+    /** Returns true if the running Cipher method was called directly by the JDK's CipherOutputStream. */
+    public boolean isCipherOutputStream() {
+        return frames.stream()
+                .map(StackFrame::getClassName)
+                .dropWhile(name -> !name.equals("javax.crypto.Cipher"))
+                .dropWhile("javax.crypto.Cipher"::equals)
+                .limit(1)
+                .anyMatch("javax.crypto.CipherOutputStream"::equals);
+    }
+
     private static boolean isIn(StackFrame frame, List<String> packages) {
         return packages.stream().anyMatch(frame.getClassName()::startsWith);
     }

@@ -38,9 +38,7 @@ public class Estate {
             return ThrowAwayEstate.shared(settings.servers(), named);
         }
         Estate kept = new Estate(named);
-        // Another JVM may be setting up this directory. In that case, make() waits for it to finish.
-        boolean isReady = Files.exists(Path.of(named, "client", "etc", "cloudhsm-cli.cfg")) && !kept.lacksUser();
-        if (!isReady && settings.servers().isEmpty()) {
+        if (settings.servers().isEmpty()) {
             kept.make();
         }
         return kept;

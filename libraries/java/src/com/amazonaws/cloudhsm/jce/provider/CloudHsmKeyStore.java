@@ -26,8 +26,9 @@ import java.util.Collections;
 import java.util.Date;
 import java.util.Enumeration;
 import java.util.HexFormat;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import javax.crypto.SecretKey;
@@ -43,9 +44,12 @@ public class CloudHsmKeyStore extends KeyStoreSpi {
             + " set-attribute --filter key-reference=%s --name label --value LABEL'.";
     private static final String UNIQUE_LABELS = "Set a different KeyAttribute.LABEL for each key, including the two"
             + " keys of a pair. " + CHANGE_LABEL.formatted("REFERENCE");
+    private static final String LOST_KEY = "The key with the alias \"%s\" wasn't saved, because the HSMs didn't find"
+            + " it. A session key is lost when its HSM fails or the user logs out. If you still need the key, add it"
+            + " again with setKeyEntry, and call store().";
 
-    /** Keys that were added since the last call to store(). The next call converts them to token keys. */
-    private final Set<CloudHsmKey> unsaved = new LinkedHashSet<>();
+    /** The added keys that store() has yet to convert to token keys, by alias. */
+    private final Map<String, CloudHsmKey> unsaved = new LinkedHashMap<>();
     private final Session session;
     private volatile KeyStore file;
     /** True if the application has listed the aliases. It then probably asks every alias for a certificate. */
@@ -269,6 +273,9 @@ public class CloudHsmKeyStore extends KeyStoreSpi {
             if (key instanceof PrivateKey) {
                 char[] protection = password == null ? new char[0] : password;
                 file.setKeyEntry(encode(alias), new ReferenceKey(key.facts), protection, chain);
+            } else {
+                // The alias may still have the certificates of a private key that is gone.
+                file.deleteEntry(encode(alias));
             }
         } catch (KeyStoreException | RuntimeException e) {
             if (used.own == null) {
@@ -276,7 +283,7 @@ public class CloudHsmKeyStore extends KeyStoreSpi {
             }
             throw e;
         }
-        unsaved.add(key);
+        unsaved.put(alias, key);
     }
 
     private CloudHsmKey checkLabel(String alias, CloudHsmKey key) throws KeyStoreException {
@@ -315,7 +322,7 @@ public class CloudHsmKeyStore extends KeyStoreSpi {
     }
 
     private CloudHsmKey importAs(String alias, ClearKey key) throws KeyStoreException {
-        if (engineContainsAlias(alias)) {
+        if (engineIsCertificateEntry(alias) || !keysWithLabel(alias).isEmpty()) {
             throw reported(inUse(alias));
         }
         key.attributes().with(KeyAttribute.LABEL, alias);
@@ -338,22 +345,23 @@ public class CloudHsmKeyStore extends KeyStoreSpi {
 
     @Override
     public synchronized void engineDeleteEntry(String alias) throws KeyStoreException {
-        if (!engineIsCertificateEntry(alias) && engineIsKeyEntry(alias)) {
+        if (!engineIsCertificateEntry(alias) && !keysWithLabel(alias).isEmpty()) {
             throw reported(new KeyStoreException(
                     "The key store deletes only certificates. Call destroy() on the key " + alias));
         }
         file.deleteEntry(encode(alias));
+        unsaved.remove(alias);
     }
 
+    /**
+     * Converts the added keys to token keys, and writes the file. A key's failure is thrown only afterward, because the
+     * caller has usually truncated the file already. A lost key is reported once. After any other failure, the next
+     * call tries the key again.
+     */
     @Override
     public synchronized void engineStore(OutputStream out, char[] password)
             throws IOException, NoSuchAlgorithmException, CertificateException {
-        for (CloudHsmKey key : unsaved) {
-            if (!key.isDestroyed()) {
-                session.call("persist", key.facts.reference());
-            }
-        }
-        unsaved.clear();
+        List<RuntimeException> failures = persistKeys();
         try {
             if (out != null) {
                 file.store(out, password);
@@ -361,6 +369,36 @@ public class CloudHsmKeyStore extends KeyStoreSpi {
         } catch (KeyStoreException e) {
             throw new IOException(e);
         }
+        for (RuntimeException failure : failures) {
+            if (!(failure.getCause() instanceof Refusal refusal && refusal.isOneOf(Set.of("KEY_NOT_SINGLE")))) {
+                throw failure;
+            }
+        }
+        // Only lost keys remain.
+        unsaved.clear();
+        if (!failures.isEmpty()) {
+            RuntimeException first = failures.remove(0);
+            failures.forEach(first::addSuppressed);
+            throw first;
+        }
+    }
+
+    /** Tries to convert each unsaved key to a token key. Returns an exception for each key that remains unsaved. */
+    private List<RuntimeException> persistKeys() {
+        List<RuntimeException> failures = new ArrayList<>();
+        for (String alias : List.copyOf(unsaved.keySet())) {
+            CloudHsmKey key = unsaved.get(alias);
+            try {
+                if (!key.isDestroyed()) {
+                    session.callWithFixes(
+                            Map.of("KEY_NOT_SINGLE", LOST_KEY.formatted(alias)), "persist", key.facts.reference());
+                }
+                unsaved.remove(alias);
+            } catch (RuntimeException e) {
+                failures.add(e);
+            }
+        }
+        return failures;
     }
 
     @Override

@@ -3,6 +3,7 @@ package com.amazonaws.cloudhsm.jce.provider;
 import static localhsm.internal.Rejection.reported;
 
 import com.amazonaws.cloudhsm.jce.jni.Session;
+import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
 import java.nio.ByteBuffer;
 import java.security.AlgorithmParameters;
 import java.security.InvalidAlgorithmParameterException;
@@ -102,6 +103,19 @@ final class GcmCipher extends CloudHsmCipher {
 
     @Override
     byte[] finish(byte[] data) throws IllegalBlockSizeException, BadPaddingException {
+        try {
+            checkLength(data);
+            return super.finish(data);
+        } catch (IllegalBlockSizeException e) {
+            // CipherOutputStream.close() ignores this checked exception, so the message would be lost silently.
+            if (new Caller().isCipherOutputStream()) {
+                throw (InternalException) new InternalException(e.getMessage()).initCause(e);
+            }
+            throw e;
+        }
+    }
+
+    private void checkLength(byte[] data) throws IllegalBlockSizeException, BadPaddingException {
         int length = data.length - (encrypts() ? 0 : TAG_LENGTH);
         if (length < 0) {
             throw reported(badData("Decryption failed: the data is shorter than the authentication tag"));
@@ -110,7 +124,6 @@ final class GcmCipher extends CloudHsmCipher {
             throw reported(new IllegalBlockSizeException(tooLong(length, "AES-GCM", MESSAGE_MAX)),
                     "Split the data into smaller messages, or encrypt it in software with a data key.");
         }
-        return super.finish(data);
     }
 
     @Override

@@ -104,7 +104,8 @@ final class LoginManager {
     }
 
     void logout() {
-        session.logout();
+        // The session forgets its credentials even if the logout fails.
         source = null;
+        session.logout();
     }
 }
