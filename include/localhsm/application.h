@@ -83,6 +83,13 @@ struct application {
 	_Atomic pid_t process; /* ID of the process that last opened the connections. */
 	/* The root directory at startup, which is used to detect a later chroot(). */
 	struct file_id root;
+	/*
+	 * The last seen values of LOCALHSM_HOME, LOCALHSM_CLIENT, and CLOUDHSM_CONFIG_FILENAME. A
+	 * relative path isn't resolved again while its variable is unchanged, because a daemon may
+	 * have changed its working directory.
+	 */
+	char home_text[PATH_MAX], client_text[PATH_MAX], config_text[PATH_MAX];
+	char config_path[PATH_MAX]; /* The absolute form of 'config_text'. */
 	struct host host;
 	/* The clusters, in the order in which the configuration file lists them. */
 	struct application_cluster *clusters;

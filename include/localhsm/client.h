@@ -84,6 +84,12 @@ bool client_is_current(struct client *client, bool resumes, const struct revisio
  * call this function while the client is open.
  */
 bool client_is_settled(struct client *client);
+/*
+ * Returns true if the first configured cluster exists and has no reachable HSM. This function
+ * doesn't connect or verify a certificate. It returns false if it can't read the estate, or if
+ * background tasks would have to run first.
+ */
+bool client_is_in_outage(struct client *client);
 
 /*
  * Returns the configured cluster ID, or "" if the cluster was configured by IP address. The

@@ -45,7 +45,14 @@ const struct front_end front_end = {
 
 static RSA_METHOD *rsa_method;
 static EC_KEY_METHOD *ec_method;
-/* Index of the ENGINE ex_data slot that stores a connection error for initialize() to report. */
+
+/* A connection error that probe() saved for initialize() to report. */
+struct failure {
+	struct error error;
+	bool is_outage, is_reported;
+};
+
+/* Index of the ENGINE ex_data slot that stores the struct failure. */
 static int failure_index;
 
 static void prepare(void)
@@ -61,11 +68,19 @@ static void prepare(void)
 	failure_index = ENGINE_get_ex_new_index(0, NULL, NULL, NULL, NULL);
 }
 
+/*
+ * OpenSSL keeps the ENGINE when this function fails, so a saved error must not block every retry.
+ * An outage is reported while it lasts. Other errors can't be checked again here (see probe()), so
+ * they are reported once. If their cause remains, each request reports it.
+ */
 static int initialize(ENGINE *engine)
 {
-	struct error *failure = ENGINE_get_ex_data(engine, failure_index);
+	struct failure *failure = ENGINE_get_ex_data(engine, failure_index);
 
-	return failure ? hsm_result((int)failure->code, failure) : 1;
+	if (!failure || (failure->is_outage ? !hsm_is_in_outage() : failure->is_reported))
+		return 1;
+	failure->is_reported = true;
+	return hsm_result((int)failure->error.code, &failure->error);
 }
 
 static int destroy(ENGINE *engine)
@@ -81,11 +96,12 @@ static int destroy(ENGINE *engine)
  */
 static bool probe(ENGINE *engine)
 {
-	struct error err = ERROR_INIT, *failure;
+	struct failure found = {.error = ERROR_INIT}, *failure;
 
-	if (hsm_probe(&err) == 0)
+	if (hsm_probe(&found.error) == 0)
 		return true;
-	failure = OPENSSL_memdup(&err, sizeof(err));
+	found.is_outage = found.error.code == ERR_HSM_DISCONNECTED && hsm_is_in_outage();
+	failure = OPENSSL_memdup(&found, sizeof(found));
 	if (failure && ENGINE_set_ex_data(engine, failure_index, failure))
 		return true;
 	OPENSSL_free(failure);

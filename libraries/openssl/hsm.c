@@ -137,6 +137,21 @@ int hsm_probe(struct error *err)
 	return rc;
 }
 
+bool hsm_is_in_outage(void)
+{
+	void *before = crypto_context_enter();
+	bool is_in_outage;
+
+	application_begin(&application);
+	application_lock(&application);
+	is_in_outage = application.host.client && !application.is_inherited &&
+		       client_is_in_outage(application.host.client);
+	application_unlock(&application);
+	application_end(&application);
+	crypto_context_leave(before);
+	return is_in_outage;
+}
+
 /*
  * Locks the mutex in 'application', connects to the cluster, and logs in if necessary. The caller
  * must unlock the mutex even if this function fails.
@@ -296,8 +311,15 @@ int hsm_request(const struct reference *key, const struct request *request, unsi
     size_t *len, struct error *err)
 {
 	struct use_job job = {key, request, BYTES_INIT};
-	int rc = run(use_key, &job, err);
+	int rc;
 
+	/* The HSM would pad a short input with zeros, but OpenSSL's interface doesn't allow one. */
+	if (request->wanted.purpose == KEY_TO_SIGN && request->wanted.cipher == CIPHER_RSA_RAW &&
+	    request->len < key->public_len)
+		return error_raisef(err, ERR_DATA_LENGTH,
+		    "the data has %zu bytes, but a signature without padding requires %zu",
+		    request->len, key->public_len);
+	rc = run(use_key, &job, err);
 	if (rc == 0 && job.result.len > *len)
 		rc = error_raisef(err, ERR_DATA_LENGTH,
 		    "the result has %zu bytes, but the buffer has only %zu", job.result.len, *len);

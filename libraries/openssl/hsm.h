@@ -44,6 +44,11 @@ typedef void report_fn(const char *format, ...);
 MUST_CHECK bool hsm_start(report_fn *report);
 /* Checks that an HSM is reachable, without logging in. */
 MUST_CHECK int hsm_probe(struct error *err);
+/*
+ * After hsm_probe() has failed, returns true if the cluster is known to have no reachable HSM.
+ * Unlike hsm_probe(), this function can be called while OpenSSL holds its engine lock.
+ */
+bool hsm_is_in_outage(void);
 
 struct request {
 	/*

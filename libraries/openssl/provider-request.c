@@ -163,6 +163,11 @@ int request_signature(const struct operation *operation, const unsigned char *da
 		rc = request_find_hash(settings.hash, &request.wanted.sign.hash, err);
 	if (rc != 0)
 		return rc;
+	if (kind == KIND_EC && settings.hash[0] != '\0' &&
+	    len != digest_length(request.wanted.sign.hash))
+		return error_raisef(err, ERR_DATA_LENGTH,
+		    "the data has %zu bytes, but a binary %s hash has %zu", len, settings.hash,
+		    digest_length(request.wanted.sign.hash));
 	if (kind == KIND_EC)
 		return sign_ecdsa(key, &request, out, out_len, err);
 	if (kind == KIND_RSA)

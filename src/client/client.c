@@ -348,6 +348,27 @@ int connection_find_cluster(
 	return rc;
 }
 
+bool client_is_in_outage(struct client *client)
+{
+	struct error ignored = ERROR_INIT;
+	struct topology_cluster cluster;
+	bool found = false, is_in_outage;
+	int rc;
+
+	if (client->n_connections == 0 || !client_is_settled(client) ||
+	    store_begin_read(client->store, &ignored) != 0)
+		return false;
+	rc = connection_find_cluster(&client->connections[0], &cluster, &found, &ignored);
+	store_end_read(client->store);
+	if (rc != 0 || !found)
+		return false;
+	is_in_outage = cluster.state != CLUSTER_DELETED;
+	for (size_t i = 0; i < cluster.n_hsms; i++)
+		is_in_outage = is_in_outage && !cluster.hsms[i].reachable;
+	topology_cluster_done(&cluster);
+	return is_in_outage;
+}
+
 /* What the least of the HSMs can is what the cluster can. */
 static enum hsm_type oldest_type(const struct connection *connection)
 {

@@ -51,6 +51,51 @@ static _Thread_local bool is_exiting;
 /* How long an exiting process waits for another thread's request to finish. */
 #define EXIT_WAIT_SECONDS 5
 
+/* Copies an environment variable's value to 'text', and returns true if the value has changed. */
+static bool reread_variable(const char *name, char text[PATH_MAX])
+{
+	const char *value = getenv(name);
+	const bool has_changed = strcmp(text, value ? value : "") != 0;
+
+	(void)snprintf(text, PATH_MAX, "%s", value ? value : "");
+	return has_changed;
+}
+
+static bool is_relative(const char *path)
+{
+	return path[0] != '\0' && path[0] != '/';
+}
+
+/* Reads the variables that name paths. Returns true if the directories can be looked up again. */
+static bool reread_environment(struct application *application)
+{
+	const bool has_new_home = reread_variable(HOME_VARIABLE, application->home_text);
+	const bool has_new_client = reread_variable(CLIENT_VARIABLE, application->client_text);
+
+	if (reread_variable(CONFIG_VARIABLE, application->config_text)) {
+		char *path = path_absolute(application->config_text);
+
+		(void)snprintf(application->config_path, PATH_MAX, "%s", path ? path : "");
+		free(path);
+	}
+	return has_new_home || has_new_client ||
+	       (!is_relative(application->home_text) && !is_relative(application->client_text));
+}
+
+/*
+ * Returns the configuration file that the environment names, or NULL. Messages quote the result, so
+ * it keeps the user's spelling unless that path no longer leads to the file.
+ */
+static const char *config_file(const struct application *application)
+{
+	const char *name = getenv(CONFIG_VARIABLE);
+
+	if (name && is_relative(name) && strcmp(name, application->config_text) == 0 &&
+	    !file_exists(name) && file_exists(application->config_path))
+		return application->config_path;
+	return name;
+}
+
 void application_init(struct application *application, const struct application_options *options)
 {
 	/*
@@ -71,6 +116,7 @@ void application_init(struct application *application, const struct application_
 	(void)file_id_read(AT_FDCWD, "/", &application->root);
 	(void)snprintf(application->diagnostics_path, sizeof(application->diagnostics_path), "%s",
 	    diagnostics ? diagnostics : "");
+	(void)reread_environment(application);
 	application_report_version(application);
 }
 
@@ -254,6 +300,7 @@ void application_close(struct application *application)
 {
 	application_reset(application);
 	host_close(&application->host);
+	application->config_text[0] = '\0';
 }
 
 void application_exit(struct application *application)
@@ -306,9 +353,10 @@ static int open_clusters(struct application *application, const char **warning, 
 
 	application_reset(application);
 	application->process = getpid();
-	if (application->options.follows_environment && getenv(HOME_VARIABLE))
+	if (reread_environment(application) && application->options.follows_environment &&
+	    getenv(HOME_VARIABLE))
 		host_close(host);
-	rc = host_open_client(host, getenv(CONFIG_VARIABLE), warning, err);
+	rc = host_open_client(host, config_file(application), warning, err);
 	if (rc != 0)
 		return rc;
 	client_set_library(host->client, library_of(host->program));
@@ -336,13 +384,13 @@ void application_fit_hint(const struct application *application, struct error *e
 
 	if (config && config_cluster_count(config) > 1 && !config_has_copied_clusters(config))
 		reader.situation = HINT_SEVERAL_CLUSTERS;
-	config_describe_file(application->host.home.client, getenv(CONFIG_VARIABLE), &reader);
+	config_describe_file(application->host.home.client, config_file(application), &reader);
 	hint_fit(err, &reader);
 }
 
 void application_ensure_log(struct application *application)
 {
-	host_ensure_log(&application->host, getenv(CONFIG_VARIABLE));
+	host_ensure_log(&application->host, config_file(application));
 }
 
 /*

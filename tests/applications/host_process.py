@@ -19,14 +19,18 @@ import subprocess
 import threading
 import time
 import traceback
+import unittest
 
 import cryptoki as ck
 import lab
+from pkcs11_case import EC_GEN, P256
 from sharing import local_only
 
 MODULE = os.environ["LOCALHSM_TEST_PKCS11"]
 AES_KEY_GEN, CMAC = 0x1080, 0x108a
+SESSION_CLOSED = 0xb0
 ROUNDS = int(os.environ.get("LOCALHSM_TEST_ROUNDS", "10"))
+needs_engine = unittest.skipUnless("LOCALHSM_TEST_ENGINE" in os.environ, "the OpenSSL engine was not built")
 
 
 def start(function, fork=os.fork):
@@ -305,16 +309,52 @@ class HostProcessTest(lab.LabTest):
         session, signatures = log_in(), []
         make_key(session)
         [key] = session.find({ck.LABEL: "made"})
+        with self.waiting_for_an_hsm(lambda: signatures.append(session.run("Sign", ck.Mechanism(CMAC), key, b"a"))):
+            self.assertEqual(signatures, [])
+        self.assertEqual(len(signatures), 1)
+
+    @contextlib.contextmanager
+    def waiting_for_an_hsm(self, *functions):
+        """Runs each function in a thread that waits for a second HSM. That HSM returns when the block ends."""
         hsm = self.estate.lab_command("status").data["clusters"][0]["hsms"][1]["hsm-id"]
         self.estate.lab_command("set", "lag", "realistic")
         self.estate.lab_command("fault", "set", "--kind", "unreachable", "--hsm-id", hsm)
-        # Start the shell before the thread, because fork() would wait for the blocked thread. Python normally uses
+        # Start the shell before the threads, because fork() would wait for a blocked thread. Python normally uses
         # vfork(), but ThreadSanitizer replaces it with fork().
         with subprocess.Popen(["sh", "-c", "read -r line; localhsm fault clear"], env=self.estate.environment({}),
                               stdin=subprocess.PIPE, stdout=subprocess.DEVNULL):
-            thread = self.go_on_beside(lambda: signatures.append(session.run("Sign", ck.Mechanism(CMAC), key, b"a")))
-        thread.join()
-        self.assertEqual(len(signatures), 1)
+            threads = [self.go_on_beside(function) for function in functions]
+            yield
+        for thread in threads:
+            thread.join()
+
+    @application
+    def test_closing_a_waiting_session_does_not_affect_other_sessions(self):
+        session = log_in()
+        make_key(session)
+        [key] = session.find({ck.LABEL: "made"})
+        signer, generator = session.module.open(), session.module.open()
+        with self.waiting_for_an_hsm(lambda: signer.ask("C_SignInit", ctypes.byref(ck.Mechanism(CMAC)), key),
+                                     lambda: generator.generate_pair(EC_GEN, {ck.EC_PARAMS: P256}, {ck.TOKEN: True})):
+            for closed in signer, generator:
+                closed.call("C_CloseSession")
+                self.assertEqual(closed.ask("C_CloseSession"), ck.SESSION_HANDLE_INVALID)
+            successor = session.module.open()
+        successor.run("Sign", ck.Mechanism(CMAC), key, b"a")
+        self.assertEqual(session.find({ck.TOKEN: False}), [])
+
+    @application
+    def test_closing_all_sessions_logs_out_while_a_call_waits(self):
+        session, codes = log_in(), []
+        make_key(session)
+        [key] = session.find({ck.LABEL: "made"})
+        with self.waiting_for_an_hsm(
+                lambda: codes.append(session.ask("C_SignInit", ctypes.byref(ck.Mechanism(CMAC)), key))):
+            session.module.call("C_CloseAllSessions", session.module.slots()[0])
+            successor = session.module.open()
+        # On a busy machine, the call might not have started before the session was closed.
+        self.assertIn(codes, ([SESSION_CLOSED], [ck.SESSION_HANDLE_INVALID]))
+        successor.login(lab.ALICE["CLOUDHSM_PIN"])
 
     @local_only("it is about SQLite's files")
     @application
@@ -441,6 +481,57 @@ class HostProcessTest(lab.LabTest):
                 with self.subTest(kind):
                     self.setUp()
                     in_child(functools.partial(self.sign_in_a_daemon, kind))
+
+    def sign_after_chdir(self, kind):
+        os.chdir(self.estate.path())
+        os.environ.update(LOCALHSM_HOME=os.path.relpath(self.estate.home),
+                          LOCALHSM_CLIENT=os.path.relpath(self.estate.client),
+                          CLOUDHSM_CONFIG_FILENAME=os.path.relpath(self.estate.config_path()))
+        sign = self.signer(kind)
+        os.chdir("/")
+        sign()
+        in_child(sign)
+
+    def sign_after_setting_the_home(self, kind):
+        os.chdir(self.estate.path())
+        os.environ.update(LOCALHSM_HOME="missing")
+        sign = self.signer(kind)
+        os.environ.update(LOCALHSM_HOME=os.path.relpath(self.estate.home))
+        sign()
+
+    def test_relative_paths_are_resolved_again_only_if_their_variables_change(self):
+        for function, kind in ((self.sign_after_chdir, "ENGINE"), (self.sign_after_chdir, "PROVIDER"),
+                               (self.sign_after_setting_the_home, "PROVIDER")):
+            if "LOCALHSM_TEST_" + kind in os.environ:
+                with self.subTest(function.__name__, kind=kind):
+                    self.setUp()
+                    in_child(functools.partial(function, kind))
+
+    def engine_initializer(self):
+        """Loads the OpenSSL engine, and returns a function that calls ENGINE_init()."""
+        os.symlink(os.environ["LOCALHSM_TEST_ENGINE"], self.estate.path("cloudhsm.so"))
+        os.environ.update(OPENSSL_ENGINES=self.estate.path())
+        crypto = ctypes.CDLL("libcrypto.so.3")
+        crypto.ENGINE_by_id.restype = ctypes.c_void_p
+        return functools.partial(crypto.ENGINE_init, ctypes.c_void_p(crypto.ENGINE_by_id(b"cloudhsm")))
+
+    @needs_engine
+    @application
+    def test_engine_init_fails_until_an_outage_ends(self):
+        self.estate.lab_command("fault", "set", "--kind", "unreachable")
+        initialize = self.engine_initializer()
+        self.assertEqual([initialize() for _ in range(3)], [0, 0, 0])
+        self.estate.lab_command("fault", "clear")
+        self.assertEqual(initialize(), 1)
+
+    @needs_engine
+    @application
+    def test_engine_init_succeeds_after_the_configuration_is_restored(self):
+        os.rename(self.estate.config_path(), self.estate.path("moved"))
+        initialize = self.engine_initializer()
+        self.assertEqual(initialize(), 0)
+        os.rename(self.estate.path("moved"), self.estate.config_path())
+        self.assertEqual(initialize(), 1)
 
 
 if __name__ == "__main__":

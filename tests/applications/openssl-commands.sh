@@ -103,6 +103,14 @@ for name in ec rsa; do
 done
 hsm pkeyutl -verifyrecover -inkey rsa.key -pkeyopt digest:sha256 -in sig | cmp - hash
 
+step 'an input of the wrong length is not signed'
+openssl dgst -sha512 -binary -out long data
+for name in ec rsa; do
+	! hsm pkeyutl -sign -inkey $name.key -pkeyopt digest:sha256 -in long -out sig 2>said || fail "$name signed it"
+done
+hsm pkeyutl -sign -inkey ec.key -in long -out sig
+fails_with 'requires 256' hsm pkeyutl -sign -inkey rsa.key -pkeyopt rsa_padding_mode:none -in hash -out sig
+
 step 'curves'
 for curve in secp384r1 $good_curve $bad_curve; do
 	pair "$curve" reference-pem ec --curve "$curve"
