@@ -166,7 +166,8 @@ static struct result find_bound(
 {
 	const struct result result = find(session, object, found);
 
-	if (is_ok(result) && handle_is_stale(session->slot, object, fingerprint_of(*found)))
+	if (is_ok(result) && *found &&
+	    handle_is_stale(session->slot, object, fingerprint_of(*found)))
 		return refuse_handle(CKR_OBJECT_HANDLE_INVALID, object);
 	return result;
 }
