@@ -348,8 +348,14 @@ static struct json_expression *parse_first(struct json_parser *parser)
 static struct json_expression *parse_pair(struct json_parser *parser, enum expression_kind kind,
     enum binding binding, struct json_expression *left)
 {
+	const size_t operator_place = parser->place;
+	struct json_expression *pair;
+
 	json_parser_advance(parser);
-	return json_node(parser, kind, left, parse_expression(parser, binding));
+	pair = json_node(parser, kind, left, parse_expression(parser, binding));
+	if (pair)
+		pair->place = operator_place;
+	return pair;
 }
 
 /* Behind the dot. */

@@ -230,15 +230,27 @@ static struct json *evaluate_parts(struct json_evaluation *evaluation,
 	return parts;
 }
 
-/* What is no number or string has no order: the answer is null. */
-static struct json *compare(struct json_evaluation *evaluation, enum expression_kind kind,
-    const struct json *left, const struct json *right)
+static bool is_number_or_string(const struct json *value)
 {
+	return json_type_of_value(value) == JSON_NUMBER || json_type_of_value(value) == JSON_STRING;
+}
+
+/*
+ * Only numbers and strings have an order, so ordering any other value yields null. Ordering a
+ * string against a number is an error in the AWS CLI, although JMESPath specifies null there too.
+ */
+static struct json *compare(struct json_evaluation *evaluation,
+    const struct json_expression *expression, const struct json *left, const struct json *right)
+{
+	const enum expression_kind kind = expression->kind;
 	int order;
 	bool comparable = json_compare(left, right, &order), holds_so;
 
 	if (kind == EXPRESSION_EQUAL || kind == EXPRESSION_UNEQUAL)
 		holds_so = json_is_equal(left, right) == (kind == EXPRESSION_EQUAL);
+	else if (!comparable && is_number_or_string(left) && is_number_or_string(right))
+		return json_evaluation_fail(evaluation, expression->place,
+		    "can't compare a string with a number; convert the string with to_number()");
 	else if (!comparable)
 		return NULL;
 	else if (kind == EXPRESSION_LESS)
@@ -283,7 +295,7 @@ static struct json *evaluate_with_left(struct json_evaluation *evaluation,
 	case EXPRESSION_GREATER:
 	case EXPRESSION_GREATER_EQUAL:
 		right = json_evaluate(evaluation, expression->right, current);
-		value = compare(evaluation, expression->kind, left, right);
+		value = compare(evaluation, expression, left, right);
 		break;
 	case EXPRESSION_OR:
 	case EXPRESSION_AND:

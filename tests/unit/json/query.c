@@ -187,7 +187,8 @@ static const struct {
     {"Clusters[?Days >= `7`].ClusterId", "[\"c1\",\"c2\"]"},
     {"Clusters[?ClusterId > 'c1'].ClusterId", "[\"c2\",\"c3\"]"},
     {"[`1` <= `1`, `1` > `1`, 'a' < 'b']", "[true,false,true]"},
-    {"['a' < `1`, none < `1`, empty >= empty]", "[null,null,null]"},
+    {"['a' < `true`, none < `1`, empty >= empty]", "[null,null,null]"},
+    {"['1' == `1`, '1' != `1`, to_number('90') < `365`]", "[false,true,true]"},
 };
 
 START_TEST(answers_query)
@@ -272,6 +273,10 @@ static const struct {
 	"character 1: sort_by() can compare only numbers or strings, but found null"},
     {"max_by(Clusters, &not_null(Days, 'x'))",
 	"character 1: max_by() can't compare a number with a string"},
+    {"'90' < `365`",
+	"character 6: can't compare a string with a number; convert the string with to_number()"},
+    {"Clusters[?Days >= '7']",
+	"character 16: can't compare a string with a number; convert the string with to_number()"},
     {"sort(nested)",
 	"character 1: sort() takes an array of numbers or an array of strings, not an array with"
 	" elements of other types"},
