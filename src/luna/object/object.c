@@ -192,38 +192,84 @@ static int begin_change(struct luna_session *session, enum luna_required_login n
 	return rc == 0 ? load(session, handle, LUNA_CKR_OBJECT_HANDLE_INVALID, object, err) : rc;
 }
 
-int luna_object_set(struct luna_session *session, uint64_t handle,
-    const struct luna_template *changes, struct error *err)
+/* Changes the attributes of the copy of an object in the partition session->members[member]. */
+typedef int edit_fn(const struct luna_session *session, size_t member,
+    const struct luna_template *changes, struct luna_template *attributes, struct error *err);
+
+/*
+ * Edits one member's own copy of a token object. The copies can differ after an outage, so none may
+ * overwrite another. A member that lacks the object receives a clone of 'original'.
+ */
+static int edit_copy(struct luna_session *session, size_t member,
+    const struct luna_object *original, edit_fn *edit, const struct luna_template *changes,
+    struct error *err)
+{
+	const struct luna_partition *partition = &session->members[member];
+	struct luna_object copy = {0};
+	bool found = false;
+	int rc = luna_object_read(session->store, partition, original->number, &copy, &found, err);
+
+	if (rc == 0 && !found)
+		rc = luna_object_duplicate(&copy, original, err);
+	if (rc == 0)
+		rc = edit(session, member, changes, &copy.attributes, err);
+	if (rc == 0 && member > 0)
+		rc = luna_check_cloning(&session->members[0], partition, &copy, err);
+	if (rc == 0)
+		rc = luna_object_write(session->store, partition, &copy, err);
+	luna_object_done(&copy);
+	return rc == 0 ? luna_check_capacity(session->store, partition, err) : rc;
+}
+
+static int edit_object(struct luna_session *session, enum luna_required_login need, uint64_t handle,
+    edit_fn *edit, const struct luna_template *changes, struct error *err)
 {
 	struct luna_object object = {0};
 	struct luna_transaction tx;
-	int rc = begin_change(session, LUNA_OFFICER, handle, &tx, &object, err);
+	int rc = begin_change(session, need, handle, &tx, &object, err);
 
-	if (rc == 0)
-		rc = luna_apply_template(
-		    &session->members[0], LUNA_SETTING, changes, &object.attributes, err);
-	if (rc == 0)
-		rc = save(session, &object, err);
+	if (rc == 0 && !is_token(&object)) {
+		rc = edit(session, 0, changes, &object.attributes, err);
+		if (rc == 0)
+			rc = save(session, &object, err);
+	} else {
+		for (size_t i = 0; rc == 0 && i < session->n_members; i++)
+			rc = edit_copy(session, i, &object, edit, changes, err);
+	}
 	luna_object_done(&object);
 	return store_luna_end(&tx, rc, err);
 }
 
+static int set_attributes(const struct luna_session *session, size_t member,
+    const struct luna_template *changes, struct luna_template *attributes, struct error *err)
+{
+	/* Some attributes can be set only once, but the first member must be able to catch up. */
+	if (member > 0 && luna_template_matches(attributes, changes))
+		return 0;
+	return luna_apply_template(&session->members[0], LUNA_SETTING, changes, attributes, err);
+}
+
+int luna_object_set(struct luna_session *session, uint64_t handle,
+    const struct luna_template *changes, struct error *err)
+{
+	return edit_object(session, LUNA_OFFICER, handle, set_attributes, changes, err);
+}
+
+static int count_use(const struct luna_session *session UNUSED, size_t member UNUSED,
+    const struct luna_template *changes UNUSED, struct luna_template *key, struct error *err)
+{
+	const uint32_t count = luna_number(key, LUNA_CKA_USAGE_COUNT);
+
+	if (luna_has(key, LUNA_CKA_USAGE_LIMIT) && count >= luna_number(key, LUNA_CKA_USAGE_LIMIT))
+		return luna_refuse(
+		    err, LUNA_CKR_KEY_NOT_ACTIVE, "the key has reached its CKA_USAGE_LIMIT");
+	luna_set_number(key, LUNA_CKA_USAGE_COUNT, count + 1);
+	return 0;
+}
+
 int luna_object_count_use(struct luna_session *session, uint64_t handle, struct error *err)
 {
-	struct luna_object key = {0};
-	struct luna_transaction tx;
-	int rc = begin_change(session, LUNA_ANY_USER, handle, &tx, &key, err);
-	uint32_t count = luna_number(&key.attributes, LUNA_CKA_USAGE_COUNT);
-
-	if (rc == 0 && count >= luna_number(&key.attributes, LUNA_CKA_USAGE_LIMIT))
-		rc = luna_refuse(
-		    err, LUNA_CKR_KEY_NOT_ACTIVE, "the key has reached its CKA_USAGE_LIMIT");
-	if (rc == 0) {
-		luna_set_number(&key.attributes, LUNA_CKA_USAGE_COUNT, count + 1);
-		rc = save(session, &key, err);
-	}
-	luna_object_done(&key);
-	return store_luna_end(&tx, rc, err);
+	return edit_object(session, LUNA_ANY_USER, handle, count_use, NULL, err);
 }
 
 int luna_object_destroy(struct luna_session *session, uint64_t handle, struct error *err)

@@ -116,6 +116,20 @@ class GroupTest(DemoTest):
         self.demo(f"27 {private}", "OBJECT_HANDLE_INVALID")
         self.assertEqual(self.attributes(clone), self.slot(1).attributes(private))
 
+    def test_change_keeps_each_members_other_attributes(self):
+        self.group()
+        key, = self.slot(3).make(AES)
+        self.cut("150001")
+        # During the outage, the group is slot 2. The key becomes unextractable, and spends one of its two uses.
+        self.slot(2).demo(f"25 {key} 1 43 0 1 53 2 0 40 21 message {key}")
+        self.estate.lab_command("fault", "clear")
+        self.slot(3).demo(f"25 {key} 1 3 new 0 25 {key} 1 53 2 0 40 21 message {key}")
+        self.demo(f"40 21 message {key}", "KEY_NOT_ACTIVE")
+        self.demo(f"25 {key} 1 3 newer 1 43 1 0", "ATTRIBUTE_READ_ONLY")
+        first, second = self.slot(1).attributes(key), self.slot(2).attributes(*self.handles())
+        self.assertEqual([(each["LABEL"], int(each["EXTRACTABLE"])) for each in (first, second)],
+                         [("new", 1), ("new", 0)])
+
     def test_failover_and_recovery(self):
         self.group()
         key, = self.slot(3).make(f"{AES} 40 21 message 2")
