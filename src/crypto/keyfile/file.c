@@ -167,7 +167,7 @@ void key_file_read(struct key_file *file, const char *path, const void *data, si
 	} else if (key_text_read(data, len, &text) != 0) {
 		refuse(file, "there isn't enough memory to read the file");
 	} else {
-		file->is_plain = key_text_is_plain(data, len);
+		file->is_plain = key_text_is_plain(data, len, false);
 		file->form = find_text_form(data, len);
 		read_text(file, data, len, &text);
 	}

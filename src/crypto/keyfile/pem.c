@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "crypto/keyfile/file.h"
+#include "crypto/keyfile/text.h"
 #include "crypto/private.h"
 #include "crypto/x509/certificate.h"
 
@@ -196,6 +197,9 @@ int crypto_key_from_pem(const char *path, const struct secret *pem, enum key_cla
 	int rc;
 
 	key_file_read(&file, path, pem->data, pem->len);
+	/* A public transcript shows that importPrivateKey accepts the output of 'openssl pkcs12'. */
+	if (class == KEY_CLASS_PRIVATE)
+		file.is_plain = key_text_is_plain(pem->data, pem->len, true);
 	key = class == KEY_CLASS_PRIVATE ? key_file_private(&file) : key_file_public(&file);
 	rc = key ? encode_key(key, class, found, der, err)
 		 : refuse_file(&file, ERR_PEM_INVALID, err);

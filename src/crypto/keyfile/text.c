@@ -147,24 +147,35 @@ static bool is_body(const char *line, size_t len)
 	return len > 0;
 }
 
-bool key_text_is_plain(const void *data, size_t len)
+static bool begins_attributes(const char *line, size_t len)
+{
+	static const char heading[] = "Bag Attributes";
+
+	return len >= strlen(heading) && memcmp(line, heading, strlen(heading)) == 0;
+}
+
+bool key_text_is_plain(const void *data, size_t len, bool allows_attributes)
 {
 	/* 'data' is NULL if the file is empty. */
 	const char *line = data ? data : "", *end = line + len;
-	bool is_inside = false;
+	bool is_inside = false, is_in_attributes = false;
 
 	while (line < end) {
 		const char *newline = memchr(line, '\n', (size_t)(end - line));
 		size_t n = (size_t)((newline ? newline : end) - line);
 
 		n -= n > 0 && line[n - 1] == '\r';
-		if (is_marker(line, n, is_inside ? DASHES "END " : DASHES "BEGIN "))
+		if (is_marker(line, n, is_inside ? DASHES "END " : DASHES "BEGIN ")) {
 			is_inside = !is_inside;
-		else if (is_inside ? !is_body(line, n) : n > 0)
+			is_in_attributes = false;
+		} else if (!is_inside && allows_attributes && begins_attributes(line, n)) {
+			is_in_attributes = true;
+		} else if (is_inside ? !is_body(line, n) : n > 0 && !is_in_attributes) {
 			return false;
+		}
 		line = newline ? newline + 1 : end;
 	}
-	return !is_inside;
+	return !is_inside && !is_in_attributes;
 }
 
 static const char *skip(const char *text, const char *characters)

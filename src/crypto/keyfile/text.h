@@ -23,9 +23,10 @@ MUST_CHECK int key_text_read(const void *data, size_t len, struct secret *text);
 
 /*
  * Returns true if the data contains only empty lines and PEM blocks in OpenSSL's exact format. CR
- * LF line endings are allowed.
+ * LF line endings are allowed. If 'allows_attributes' is true, each block may follow the attributes
+ * that 'openssl pkcs12' prints.
  */
-bool key_text_is_plain(const void *data, size_t len);
+bool key_text_is_plain(const void *data, size_t len, bool allows_attributes);
 
 #define PEM_LABEL_MAX 64
 
