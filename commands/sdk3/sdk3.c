@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "cli/interrupt.h"
+#include "localhsm/cluster-info.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -28,6 +29,9 @@ int sdk3_open(struct command_context *context, const char *file, struct error *e
 	const bool is_first = !app->host.client;
 	int rc = host_open_sdk3(&app->host, file, err);
 
+	if (rc == 0 && is_first && !file)
+		rc = cluster_info_apply(estate_store(app->host.estate), app->host.config,
+		    CLUSTER_INFO_UPDATE, home_client_owner(&app->host.home), err);
 	return rc == 0 && is_first ? estate_sdk3_dialect(app->host.estate, &app->dialect, err) : rc;
 }
 

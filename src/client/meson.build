@@ -3,6 +3,7 @@
 sources = files(
   'certificate.c',
   'client.c',
+  'cluster-info.c',
   'connect-hints.c',
   'coverage.c',
   'entry.c',

@@ -8,3 +8,5 @@ test('sdk3/translate', python, args: files('translate.py'),
   depends: judged, env: table_env, suite: ['runbooks', 'thorough'], timeout: 180)
 test('sdk3/dialect', python, args: files('dialect.py'),
   depends: judged, env: table_env, suite: ['terminal', 'thorough'], timeout: 300)
+test('sdk3/key_mgmt_util', python, args: files('key_mgmt_util.py'),
+  depends: judged, env: table_env, suite: 'runbooks', timeout: 180)

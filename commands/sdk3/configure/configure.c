@@ -10,6 +10,7 @@
 #include "cli/args.h"
 #include "cli/lines.h"
 #include "commands/common/no-effect.h"
+#include "localhsm/cluster-info.h"
 #include "localhsm/config-sdk3.h"
 #include "localhsm/estate.h"
 #include "localhsm/host.h"
@@ -197,6 +198,19 @@ static int save_servers(const struct host *host, const struct peers *peers, bool
 	return rc;
 }
 
+/* Loads key_mgmt_util's configuration, and remembers the HSMs of its cluster. */
+static int load_client_config(struct host *host, enum cluster_info_use use, struct error *err)
+{
+	int rc = config_load_sdk3(host->home.client, NULL, &host->config, err);
+
+	if (rc == 0)
+		rc = host_open_estate(host, false, err);
+	if (rc == 0)
+		rc = cluster_info_apply(estate_store(host->estate), host->config, use,
+		    home_client_owner(&host->home), err);
+	return rc;
+}
+
 static int set_servers(struct command_context *context, const char *address, bool only_cmu,
     struct reply *reply, struct error *err)
 {
@@ -212,6 +226,9 @@ static int set_servers(struct command_context *context, const char *address, boo
 		rc = error_raise(err, ERR_MEMORY);
 	else if (rc == 0 || !only_cmu)
 		rc = save_servers(context->app, &peers, only_cmu, reply, err);
+	/* The configuration is already saved, so a failure to remember the HSMs is only a hint. */
+	if (rc == 0 && !only_cmu && unknown.code == ERR_OK)
+		(void)load_client_config(context->app, CLUSTER_INFO_REPLACE, &unknown);
 	if (unknown.code != ERR_OK)
 		context_hint_after(context, unknown.text);
 	for (size_t i = 0; i < peers.count; i++)
@@ -235,7 +252,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	if (given_address(args))
 		return set_servers(
 		    context, given_address(args), args_has(args, OPT_CMU), reply, err);
-	rc = config_load_sdk3(host->home.client, NULL, &host->config, err);
+	rc = load_client_config(host, CLUSTER_INFO_UPDATE, err);
 	return rc == 0 ? set_servers(context, config_server(host->config, 0, 0), true, reply, err)
 		       : rc;
 }

@@ -1,6 +1,7 @@
 /* Checks the two configuration files of Client SDK 3. */
 #include "lab/doctor/checks.h"
 #include "localhsm/client.h"
+#include "localhsm/cluster-info.h"
 #include "localhsm/config-sdk3.h"
 #include "localhsm/hsm.h"
 
@@ -109,6 +110,9 @@ static void check_file(struct doctor *doctor, const char *path, bool is_client)
 
 	if (rc == 0)
 		rc = host->complete(&host->home, config, &error);
+	if (rc == 0 && is_client)
+		rc = cluster_info_apply(
+		    estate_store(doctor->estate), config, CLUSTER_INFO_READ, NULL, &error);
 	if (rc == 0)
 		rc = client_new(estate_store(doctor->estate), config, host->ports, &client, &error);
 	if (rc != 0 && !doctor_report_no_access(doctor, CHECK, path)) {
@@ -118,8 +122,10 @@ static void check_file(struct doctor *doctor, const char *path, bool is_client)
 	for (size_t i = 0; rc == 0 && works && i < config_cluster_count(config); i++)
 		works = check_server(doctor, client, &(struct doctor_entry){NULL, config, i});
 	if (rc == 0 && works)
-		doctor_report(
-		    doctor, CHECK, DOCTOR_OK, "Connected to every HSM listed in %s", path);
+		doctor_report(doctor, CHECK, DOCTOR_OK,
+		    is_client ? "Connected to the cluster that %s selects"
+			      : "Connected to every HSM listed in %s",
+		    path);
 	client_free(client);
 	config_free(config);
 }

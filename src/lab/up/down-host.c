@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "base/files.h"
+#include "localhsm/cluster-info.h"
 #include "localhsm/config-sdk3.h"
 
 #include <errno.h>
@@ -173,6 +174,7 @@ int host_change_install(struct host_change *change, struct down_report *report, 
 		file->draft = NULL;
 		bytes_append(&report->configs, bytes_text(&file->path), file->path.len + 1);
 	}
+	cluster_info_forget(config_client_dir(change->lab->config), change->cluster_id);
 	return rc == 0 ? remove_ca_files(change, report, err) : rc;
 }
 

@@ -87,7 +87,7 @@ BROKEN = {
     "dyn": ("hsm2m", 'echo [] >"${CFG/-cli.cfg/-dyn.cfg}"', "dyn", "is not valid", LIBRARY.format("dyn")),
     "variable": ("hsm2m", "export CLOUDHSM_CONFIG_FILENAME=/none", "config-variable", "/none", KEY),
     "sdk3_address": ("hsm1", "configure -a 10.9.9.9", "sdk3", "no HSM has that address", KMU),
-    "sdk3_away": ("hsm1", f"configure-cli --disable-key-availability-check; configure -a {ADDRESS}; {UNREACHABLE}",
+    "sdk3_away": ("hsm1", f"configure-cli --disable-key-availability-check; {UNREACHABLE}; configure -a {ADDRESS}",
                   "sdk3", "doesn't respond", KMU),
     "sdk3_ca": ("hsm1", f"configure -a {ADDRESS}; stranger a.crt; {SDK3_CA}", "sdk3", "can't verify", KMU),
     "sdk3_no_ca": ("hsm1", f"configure -a {ADDRESS}; {SDK3_CA}", "sdk3", "a.crt", KMU),
