@@ -235,6 +235,59 @@ exit
         for argument in (f"echo \\; {old}\n", f"echo `date` {old}\n"):
             self.assertEqual(self.translate(argument, status=1), argument)
 
+    def assert_reported(self, script, warning):
+        result = self.estate.run("localhsm", "translate", stdin=script + "\n")
+        self.assertEqual(result.status, 1, script)
+        self.assertIn(warning, result.stderr, script)
+
+    def test_programs_keep_their_directories(self):
+        for path in ("{}", "./{}", '"$BIN"/{}', '"${{BIN}}/{}"', "$ROOT/opt/cloudhsm/bin/{}", "'/my tools'/'{}'",
+                     '"$(dirname "$0")/{}"'):
+            kmu, cmu, cli = map(path.format, ("key_mgmt_util", "cloudhsm_mgmt_util", "cloudhsm-cli"))
+            script = (f"sudo {path.format('configure')} -a $IP\n{kmu} singlecmd loginHSM -u CU -s a -p $P listUsers\n"
+                      f'{cmu} "{CMU.split()[1]}" <<E\nE\n')
+            self.assertEqual(self.translate(script).splitlines(),
+                             [f"sudo {path.format('configure-cli')} -a $IP",
+                              f"CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=a:$P {cli} user list",
+                              f"{cli} interactive <<E", "E"])
+        self.assert_reported(SINGLE.replace("key_mgmt_util", '"$KMU"') + "listUsers", "directory is unknown")
+
+    def test_possible_change_of_cluster_is_reported(self):
+        for file in "staging.cfg", "$CFG", "staging/cloudhsm_mgmt_util.cfg", CMU.split()[1] + ".old":
+            self.assert_reported(f"cloudhsm_mgmt_util {file} <<E\nlistUsers\nE", "another cluster")
+        self.assert_reported(f"configure -a $A\nconfigure --cmu $B\n{SINGLE} findKey", "the same cluster")
+        self.assert_reported(f"f() {{ {SINGLE} findKey; }}\nconfigure --cmu $B\nf", "the same cluster")
+        self.translate(f"configure -a $A\nconfigure --cmu $A\n{SINGLE} findKey\n")
+        self.translate(f"configure --cmu $B\n{CMU} <<E\nlistUsers\nE\n")
+
+    def test_leftovers_are_reported(self):
+        call = SINGLE + "listUsers"
+        for leftover in ("sudo service cloudhsm-client start", f"timeout 60 {call}", "sudo -E configure -a $IP",
+                         "./configure -m", "tool=${BIN}/configure", '"$CONFIGURE" -a $IP', "ssh a 'configure -a 1'",
+                         "cp staging.cfg $ETC/cloudhsm_client.cfg", f'{SINGLE} findKey -l "$({call})"',
+                         "configure() { :; }; configure -a $IP"):
+            for script in leftover, f"{call} && {leftover}":
+                self.assert_reported(script, "refers to Client SDK 3")
+        self.assert_reported(f"key_mgmt_util <<E\ndeleteKey -k $({call})\nE", "refers to Client SDK 3")
+        others = "./configure --prefix=/usr\ndpkg --configure -a\naws configure list\nbin/configure-cli -a $IP\n"
+        self.assertEqual(self.translate(others), others)
+        self.translate(f"{call} >>key_mgmt_util.log # Run key_mgmt_util\n")
+
+    def test_values_that_the_shell_could_change_are_reported(self):
+        pair, session = "genECCKeyPair -i 2 ", "key_mgmt_util <<E\n{}\nE\n".format
+        for options in "-l a -id $(uuidgen)", "-l `date +%N`", '-l "a$RANDOM"':
+            self.assert_reported(SINGLE + pair + options, "two different values")
+        self.assert_reported(session(pair + "-l '$(uuidgen)'"), "two different values")
+        for script in (session("findKey -id '$ID'"), session(r"findKey -id 'a\\b'"),
+                       f"ssh host <<E\n{SINGLE} findKey -id '$ID'\nE"):
+            self.assert_reported(script, "here-document")
+        self.estate.write("id-1", "")
+        self.assert_same_keys("genSymKey -t 31 -s 16 -id id-*", RANDOM)
+        self.translate(f"{SINGLE} genSymKey -t 31 -s 16 -l $(date +%N)\n{SINGLE} {pair} -l '$(a)' -id '$ID'\n")
+        script = session(f"loginHSM -u CU -s alice -p {PASSWORD}\n{pair} -l '$LABEL' -id \"$ID\"")
+        self.estate.shell(self.translate(script), env={"LABEL": "my pair", "ID": "a b"})
+        self.assertEqual([key["attributes"]["id"] for key in self.take_keys("my pair")], ["0x612062"] * 2)
+
     def test_warns_if_the_script_reads_the_output(self):
         for script in ('{0} >"$out"\ngrep -q x "${{out}}"', "{0} >>$dir/keys.txt 2>&1\ncd $dir; tail keys.txt",
                        "out=/tmp/keys\n{0} &>$out\nwc /tmp/keys", "{0} >keys\nwhile read a; do echo; done <keys",

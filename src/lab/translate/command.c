@@ -14,6 +14,7 @@ struct expansion {
 	const struct old_command *command;
 	uint64_t used; /* Bit i is set if the command's option i has been translated. */
 	struct error *err;
+	uint64_t inserted; /* Bit i is set if the value of option i is in the translated text. */
 };
 
 void translate_note(struct translation *translation, const char *format, ...)
@@ -101,6 +102,54 @@ static int match_condition(struct expansion *expansion, const char *when, bool *
 	return 0;
 }
 
+/* Returns true if the shell might expand the word differently each time. */
+static bool may_vary(const struct rule_step *step, const struct operand *value)
+{
+	static const char *const signs[] = {"$(", "`", "RANDOM", "SECONDS", "EPOCHREALTIME"};
+
+	if (!step->expands || (value->text && !step->is_in_heredoc) || !strpbrk(value->word, "$`"))
+		return false;
+	for (size_t i = 0; i < ARRAY_LENGTH(signs); i++) {
+		if (strstr(value->word, signs[i]))
+			return true;
+	}
+	return false;
+}
+
+/* Records that the value is inserted, and returns true if it was inserted before. */
+static bool mark_inserted(struct expansion *expansion, const struct operand *value)
+{
+	const uint64_t before = expansion->inserted;
+
+	for (unsigned i = 0; i < expansion->command->n_options; i++) {
+		if (expansion->command->options[i].word == value->word)
+			expansion->inserted |= UINT64_C(1) << i;
+	}
+	return expansion->inserted == before;
+}
+
+/* Fails if the shell might give the value another meaning in the translated command. */
+static int check_expansion(
+    struct expansion *expansion, const struct operand *value, bool is_converted)
+{
+	const char *word = value->word;
+
+	if (mark_inserted(expansion, value) && may_vary(expansion->step, value))
+		return error_raisef(expansion->err, ERR_USAGE,
+		    "The %s command was not translated, because cloudhsm-cli needs one of its "
+		    "values twice, and the shell might compute two different values. Assign the "
+		    "value to a variable first, and translate the command again",
+		    expansion->command->name);
+	if (is_converted && expansion->step->is_in_heredoc &&
+	    (strchr(word, '\\') || (strchr(word, '\'') && strpbrk(word, "$`"))))
+		return error_raisef(expansion->err, ERR_USAGE,
+		    "The %s command was not translated, because a value has single quotes or a "
+		    "backslash, which work differently in a here-document. Use a variable in "
+		    "double quotes, and translate the command again",
+		    expansion->command->name);
+	return 0;
+}
+
 static int expand_reference(struct expansion *expansion, const char *reference)
 {
 	const struct operand value = use_option(expansion, reference);
@@ -112,6 +161,8 @@ static int expand_reference(struct expansion *expansion, const char *reference)
 	if (*colon == ':')
 		(void)snprintf(conversion, sizeof(conversion), "%.*s", (int)strcspn(colon + 1, "}"),
 		    colon + 1);
+	if (value.word && check_expansion(expansion, &value, *colon == ':') != 0)
+		return ERR_USAGE;
 	return translate_value(expansion->step, conversion, &value)
 		   ? 0
 		   : reject_value(expansion, &value);

@@ -3,6 +3,7 @@
 sources = files(
   'command.c',
   'flow.c',
+  'leftovers.c',
   'outline.c',
   'page.c',
   'rules.c',

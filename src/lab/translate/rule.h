@@ -69,6 +69,8 @@ struct rule_step {
 	 * NULL if the command is typed at an interactive prompt.
 	 */
 	const char *program;
+	/* True if a shell might expand the command as a here-document, which ignores quotes. */
+	bool is_in_heredoc;
 	struct bytes text;
 	bool needs_manual_work, has_command;
 };

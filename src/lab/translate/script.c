@@ -8,11 +8,14 @@
 #include "lab/translate.h"
 
 #include "lab/translate/flow.h"
+#include "lab/translate/leftovers.h"
 #include "lab/translate/rule.h"
 #include "lab/translate/words.h"
 
 #include <stdio.h>
 #include <string.h>
+
+#define STANDARD_SERVERS_FILE "/opt/cloudhsm/etc/cloudhsm_mgmt_util.cfg"
 
 struct script {
 	struct translation *translation;
@@ -34,6 +37,10 @@ struct script {
 	 */
 	size_t passwords;
 	struct flow flow;
+	struct bytes kmu_address; /* The argument of the latest 'configure -a', as it was typed. */
+	bool has_cmu_address; /* True if 'configure --cmu' has since selected another address. */
+	bool has_kmu_call;
+	bool has_own_configure; /* True if the script defines a function named 'configure'. */
 };
 
 static void copy(struct script *script, const char *from, const char *to)
@@ -80,6 +87,20 @@ static bool replace(
 	}
 	bytes_wipe(&step->text);
 	return rc == 0;
+}
+
+static void flag_leftover(struct script *script)
+{
+	flag_for_user(script, "This line refers to Client SDK 3, but it could not be "
+			      "translated. Update the line by hand");
+}
+
+/* Returns the text that has been added to the translated script since it had the length 'from'. */
+static const char *text_since(const struct script *script, size_t from)
+{
+	const struct bytes *text = &script->translation->text;
+
+	return from < text->len && !bytes_failed(text) ? bytes_text(text) + from : "";
 }
 
 static bool line_is(const char *line, const char *word)
@@ -145,9 +166,11 @@ static unsigned tools_of(const struct old_grammar *grammar, const struct script_
 
 static void translate_session_command(struct script *script)
 {
-	struct rule_step step = {script->translation, .expands = script->expands};
+	struct rule_step step = {
+	    script->translation, .expands = script->expands, .is_in_heredoc = script->expands};
 	size_t before = script->translation->text.len;
 	unsigned tools = script->tools;
+	const char *substitution;
 	struct script_words words;
 
 	script_words_of_line(&words, skip_prompt(script->translation->grammar, script->at, &tools));
@@ -163,6 +186,9 @@ static void translate_session_command(struct script *script)
 	else if (script->translation->text.len > before)
 		copy(script, words.end, script->end);
 	script_words_done(&words);
+	substitution = strpbrk(text_since(script, before), "(`");
+	if (script->expands && substitution && leftovers_exist(substitution))
+		flag_leftover(script);
 }
 
 static bool is_no(const char *line)
@@ -244,19 +270,65 @@ static void translate_session_line(struct script *script)
 	}
 }
 
+/* Returns true if 'word' is 'text', with or without quotes around it. */
+static bool is_spelled(const char *word, const char *text)
+{
+	word += strspn(word, "'\"\\");
+	if (strncmp(word, text, strlen(text)) != 0)
+		return false;
+	word += strlen(text);
+	return word[strspn(word, "'\"")] == '\0';
+}
+
+static const char *file_name(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+
+	return slash ? slash + 1 : path;
+}
+
 /* Returns true if 'word' is the file name 'name' or a path to such a file. Quotes are ignored. */
 static bool is_named(const char *word, const char *name)
 {
-	const char *slash = strrchr(word, '/'),
-		   *last = slash ? slash + 1 : word + strspn(word, "'\"\\");
-
-	return !strchr(word, '=') && strcspn(last, "'\"") == strlen(name) &&
-	       strncmp(last, name, strlen(name)) == 0;
+	return !strchr(word, '=') && is_spelled(file_name(word), name);
 }
 
-static const char *cli_path(const char *word)
+/* Appends a path that is_named() has accepted, with another file name but the same quotes. */
+static void append_renamed(const char *path, const char *name, struct bytes *out)
 {
-	return strstr(word, SERVICE_BIN) ? SERVICE_BIN "cloudhsm-cli" : "cloudhsm-cli";
+	const char *old = file_name(path) + strspn(file_name(path), "'\"\\");
+
+	bytes_append(out, path, (size_t)(old - path));
+	bytes_append_format(out, "%s%s", name, old + strcspn(old, "'\""));
+}
+
+/* The two Client SDK 3 tools can use different clusters, but their translations share one. */
+static void check_shared_cluster(struct script *script)
+{
+	if (!script->has_cmu_address || !script->has_kmu_call)
+		return;
+	script->has_cmu_address = false;
+	flag_for_user(script,
+	    "'configure --cmu' doesn't affect key_mgmt_util, but its translation selects "
+	    "the cluster for all commands. Check that both tools used the same cluster");
+}
+
+/* Appends the path of cloudhsm-cli that replaces 'program', which is how the script calls 'tool'.
+ */
+static void append_cli(
+    struct script *script, enum old_tool tool, const char *program, struct bytes *out)
+{
+	script->has_kmu_call |= tool == KMU;
+	check_shared_cluster(script);
+	if (is_named(program, script->translation->grammar->name(tool))) {
+		append_renamed(program, "cloudhsm-cli", out);
+		return;
+	}
+	bytes_append_text(
+	    out, strstr(program, SERVICE_BIN) ? SERVICE_BIN "cloudhsm-cli" : "cloudhsm-cli");
+	flag_for_user(script,
+	    "The shell computes the path of the Client SDK 3 tool, so its directory is "
+	    "unknown. Check that the translated line finds cloudhsm-cli");
 }
 
 static bool begin_session(
@@ -264,8 +336,14 @@ static bool begin_session(
 {
 	const char *at = script->heredoc;
 
-	bytes_append_format(&script->translation->text, "%s interactive", cli_path(words->at[0]));
+	append_cli(script, tool, words->at[0], &script->translation->text);
+	bytes_append_text(&script->translation->text, " interactive");
 	script->n_replaced++;
+	if (tool == CMU && !is_spelled(words->at[1], STANDARD_SERVERS_FILE))
+		flag_for_user(script,
+		    "The configuration file of cloudhsm_mgmt_util was omitted, so the "
+		    "translated commands might change another cluster. Select that file's "
+		    "cluster with configure-cli, or add --cluster-id to each command");
 	if (!at || at[2] == '<') {
 		flag_for_user(script, "This line starts an interactive session that reads commands "
 				      "from standard input. You must translate those commands "
@@ -282,35 +360,79 @@ static bool begin_session(
 	return true;
 }
 
-static bool replace_configure(struct script *script, const struct script_words *words)
+static bool defines_function(const struct script *script, const char *name)
 {
-	if (words->count == 3 &&
-	    (strcmp(words->at[1], "-a") == 0 || strcmp(words->at[1], "--cmu") == 0)) {
-		bytes_append_format(
-		    &script->translation->text, SERVICE_BIN "configure-cli -a %s", words->at[2]);
-		script->n_replaced++;
-		return true;
+	const struct outline *outline = &script->flow.outline;
+
+	for (size_t i = 0; i < outline->count; i++) {
+		const struct span *defined = &outline->commands[i].name;
+
+		if (outline->commands[i].is_function && defined->len == strlen(name) &&
+		    strncmp(defined->at, name, defined->len) == 0)
+			return true;
 	}
-	flag_for_user(script,
-	    "Only the -a and --cmu options of the configure tool can be translated. You need to "
-	    "configure only one HSM, because cloudhsm-cli discovers the other HSMs automatically");
 	return false;
 }
 
-static bool replace_call(struct script *script, const struct script_words *words)
+static bool replace_configure(struct script *script, const struct script_words *words)
+{
+	const char *option = words->count == 3 ? words->at[1] : "";
+
+	if (strcmp(option, "-a") == 0) {
+		bytes_clear(&script->kmu_address);
+		bytes_append_text(&script->kmu_address, words->at[2]);
+	} else if (strcmp(option, "--cmu") != 0) {
+		/* Elsewhere, the name might belong to another program, such as autoconf's script.
+		 */
+		if (strstr(words->at[0], SERVICE_BIN))
+			flag_for_user(script,
+			    "Only the -a and --cmu options of the configure tool can be "
+			    "translated. You need to configure only one HSM, because "
+			    "cloudhsm-cli discovers the other HSMs automatically");
+		return false;
+	}
+	append_renamed(words->at[0], "configure-cli", &script->translation->text);
+	bytes_append_format(&script->translation->text, " -a %s", words->at[2]);
+	script->n_replaced++;
+	script->has_cmu_address = strcmp(bytes_text(&script->kmu_address), words->at[2]) != 0;
+	check_shared_cluster(script);
+	return true;
+}
+
+static bool replace_singlecmd(
+    struct script *script, const struct script_words *words, const char *start)
+{
+	const struct outline *outline = &script->flow.outline;
+	struct rule_step step = {script->translation, KMU, .expands = true};
+	struct bytes program = BYTES_INIT;
+	bool is_replaced;
+
+	/* The outline has no commands for a here-document, such as the input of ssh. */
+	step.is_in_heredoc = !script->flow.is_too_complex &&
+			     start >= outline->commands[outline_find(outline, start)].end;
+	append_cli(script, KMU, words->at[0], &program);
+	step.program = bytes_text(&program);
+	step.text.failed = bytes_failed(&program);
+	is_replaced = replace(script, &step, words, 2);
+	bytes_done(&program);
+	return is_replaced;
+}
+
+static bool replace_call(struct script *script, const struct script_words *words, const char *start)
 {
 	const char *program = words->at[0], *next = words->count > 1 ? words->at[1] : "";
 	bool is_variable = program[strspn(program, "\"")] == '$';
-	struct rule_step step = {script->translation, KMU, true, cli_path(program)};
 
 	if ((is_variable || is_named(program, "key_mgmt_util")) && strcmp(next, "singlecmd") == 0)
-		return replace(script, &step, words, 2);
+		return replace_singlecmd(script, words, start);
 	if (words->count == 1 && is_named(program, "key_mgmt_util"))
 		return begin_session(script, KMU, words);
 	if (words->count == 2 && (is_named(program, "cloudhsm_mgmt_util") ||
 				     (is_variable && is_named(next, "cloudhsm_mgmt_util.cfg"))))
 		return begin_session(script, CMU, words);
-	return strcmp(program, SERVICE_BIN "configure") == 0 && replace_configure(script, words);
+	return is_named(program, "configure") &&
+	       !(script->has_own_configure && !strchr(program, '/')) &&
+	       replace_configure(script, words);
 }
 
 /* Returns true if the command that ends at 'end' writes to a pipe or a command substitution. */
@@ -367,7 +489,7 @@ static bool searches_for_old_output(const struct script *script)
  */
 static void check_crontab(struct script *script, size_t from)
 {
-	const char *line = bytes_text(&script->translation->text) + from;
+	const char *line = text_since(script, from);
 
 	if (strspn(line, "0123456789*") > 0 && strstr(line, "$(printf "))
 		flag_for_user(script, "If this line is in a crontab, escape each % as \\%, because "
@@ -388,7 +510,7 @@ static void replace_calls(struct script *script)
 		copied = scanner.at;
 		from = scanner.at + 1;
 		script_words_of_command(&words, &scanner);
-		if (words.count > 0 && replace_call(script, &words)) {
+		if (words.count > 0 && replace_call(script, &words, scanner.at)) {
 			copied = from = words.end;
 			check_readers(script, scanner.at, words.end);
 		}
@@ -402,28 +524,32 @@ static void replace_calls(struct script *script)
 
 static void translate_shell_line(struct script *script)
 {
-	size_t before = script->n_replaced + script->translation->n_open;
+	const size_t n_replaced = script->n_replaced, n_open = script->translation->n_open;
 	size_t from = script->translation->text.len;
 	bool has_tool = !is_comment_or_blank(script->at) &&
 			(mentions(script, "_mgmt_util") || mentions(script, "singlecmd") ||
 			    mentions(script, "cloudhsm-client"));
 
-	if (has_tool || mentions(script, SERVICE_BIN))
+	if (has_tool || mentions(script, "configure"))
 		replace_calls(script);
 	else
 		copy(script, script->at, script->end);
 	if (has_tool)
 		check_crontab(script, from);
-	if (before != script->n_replaced + script->translation->n_open ||
-	    is_comment_or_blank(script->at))
+	if (script->n_replaced > n_replaced) {
+		if (leftovers_exist(text_since(script, from)))
+			flag_for_user(script, "Part of this line still refers to Client SDK 3. "
+					      "Update that part by hand");
+		return;
+	}
+	if (script->translation->n_open > n_open || is_comment_or_blank(script->at))
 		return;
 	if (has_tool && mentions(script, "spawn"))
 		flag_for_user(script,
 		    "This expect script waits for output from a Client SDK 3 tool. You "
 		    "must rewrite the script by hand");
-	else if (has_tool)
-		flag_for_user(script, "This line refers to Client SDK 3, but it could not be "
-				      "translated. Update the line by hand");
+	else if (has_tool || leftovers_exist(text_since(script, from)))
+		flag_leftover(script);
 	else if (searches_for_old_output(script))
 		flag_for_user(script, "This line searches for Client SDK 3 output that "
 				      "cloudhsm-cli does not print. Update the search pattern");
@@ -447,6 +573,7 @@ static size_t translate_lines(struct translation *translation, const char *text,
 	struct script script = {translation, text, .tools = tools, .last_tool = KMU};
 
 	flow_init(&script.flow, text);
+	script.has_own_configure = defines_function(&script, "configure");
 	while (*script.at != '\0') {
 		script.end = script.at + script_line_length(script.at);
 		if (script.tools != 0)
@@ -459,6 +586,7 @@ static size_t translate_lines(struct translation *translation, const char *text,
 		}
 	}
 	flow_done(&script.flow);
+	bytes_done(&script.kmu_address);
 	return script.n_replaced;
 }
 
@@ -477,8 +605,9 @@ void translate_script(struct translation *translation, const char *script)
 
 void translate_line(struct translation *translation, const char *line)
 {
-	bool is_shell = !translate_is_session(translation->grammar, line) &&
-			(strstr(line, "_mgmt_util") || strstr(line, SERVICE_BIN));
+	bool is_shell =
+	    !translate_is_session(translation->grammar, line) &&
+	    (strstr(line, "_mgmt_util") || strstr(line, SERVICE_BIN) || leftovers_exist(line));
 
 	if (translate_lines(translation, line, is_shell ? 0 : KMU | CMU) == 0)
 		bytes_wipe(&translation->text);

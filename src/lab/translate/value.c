@@ -66,7 +66,8 @@ static void append_key(struct rule_step *step, const struct operand *handle)
 static void append_hex(struct rule_step *step, const struct operand *id)
 {
 	bytes_append_text(&step->text, "0x");
-	if (id->text)
+	/* On a command line, the shell might also expand a tilde, a pattern, or braces. */
+	if (id->text && !(step->program && strpbrk(id->word, "~*?[{")))
 		bytes_append_hex(&step->text, id->text, strlen(id->text));
 	else
 		bytes_append_format(&step->text, "$(printf %%s %s | " AS_HEX ")", id->word);

@@ -194,6 +194,15 @@ bool script_next_command(struct script_scanner *scanner, const char *from)
 	return false;
 }
 
+const char *script_find_comment(const char *line)
+{
+	struct script_scanner scanner;
+
+	script_scanner_init(&scanner, line, line + strlen(line));
+	(void)script_next_command(&scanner, scanner.end);
+	return is_at_comment(&scanner) ? scanner.at : scanner.end;
+}
+
 size_t script_line_length(const char *text)
 {
 	const char *at = text;

@@ -43,6 +43,8 @@ void script_words_of_command(struct script_words *words, const struct script_sca
 void script_words_of_line(struct script_words *words, const char *text);
 void script_words_done(struct script_words *words);
 
+/* Returns the start of the line's comment, or the end of the string if there is no comment. */
+const char *script_find_comment(const char *line);
 /* Returns the length of a line, including its continuation lines and the final newline. */
 size_t script_line_length(const char *text);
 

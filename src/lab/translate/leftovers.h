@@ -1,0 +1,14 @@
+/* Finds the uses of Client SDK 3 that remain in a translated line. */
+#ifndef LOCALHSM_LAB_TRANSLATE_LEFTOVERS_H
+#define LOCALHSM_LAB_TRANSLATE_LEFTOVERS_H
+
+#include <stdbool.h>
+
+/*
+ * Returns true if 'line' names a program, service, or configuration file of Client SDK 3 outside a
+ * comment. Quoted text counts, because a command such as 'sh -c' might run it. A longer name, such
+ * as key_mgmt_util.log, doesn't.
+ */
+bool leftovers_exist(const char *line);
+
+#endif
