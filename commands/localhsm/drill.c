@@ -726,14 +726,21 @@ static void write_details(struct bytes *text)
 	    "'missing-wait', which is as severe as 'silent'. The trial has the baseline's time "
 	    "limit. If it times out, the report says that the waits weren't tested.",
 
+	    "The trial 'waits' also fails if the command deletes an active HSM while its own new "
+	    "HSM in that cluster is still being created, and fewer than two active HSMs remain. In "
+	    "JSON, the field 'early-deletion' names both HSMs. If every run has lag, the drill "
+	    "adds that trial only after such a deletion in the baseline.",
+
 	    "Without a terminal, the drill prints a line on standard error for each finished "
 	    "scenario. An interrupted drill reports its finished trials, and fails even with "
 	    "'--fail-on never'. Its JSON output has the field 'incomplete'.",
 
 	    "If the baseline wraps a key and then deletes that key, the key is lost in a trial "
-	    "that deletes it without exporting it. A trial also fails if the command reports "
-	    "success, but a file that it normally writes to the working directory is missing or "
-	    "empty.",
+	    "that deletes it without exporting it. If the baseline wraps the key under a session "
+	    "key and exports that session key, the trial must export the session key too. The "
+	    "drill doesn't test whether an exported key can still be unwrapped if the command "
+	    "replaced the wrapping key. A trial also fails if the command reports success, but a "
+	    "file that it normally writes to the working directory is missing or empty.",
 
 	    "The drill also checks that the command doesn't lose a password that it sets. The "
 	    "drill searches for the password in temporary files, and in the directories that it "
@@ -758,7 +765,8 @@ static void write_details(struct bytes *text)
 	    "faults into CloudHSM Classic (Luna) appliances, or into localhsm's own commands, such "
 	    "as 'localhsm up'. The drill doesn't check the command's output, or the "
 	    "contents of the files that the command writes. It also ignores session keys, logs, "
-	    "tags, grants, resource policies, automatic backups, and CloudHSM Classic resources. "
+	    "tags, grants, resource policies, automatic backups, backup settings such as "
+	    "NeverExpires, and CloudHSM Classic resources. "
 	    "When the drill compares new keys between runs, it checks their labels, owners, and "
 	    "attributes, but ignores their key material and IDs. If the command sets up MFA for an "
 	    "admin, the drill doesn't check that the command saves the private key.",

@@ -91,6 +91,11 @@ static inline const char *trial_fault_name(enum trial_fault fault)
  * other than the temporary one that the drill provided.
  */
 #define TRIAL_ELSEWHERE "elsewhere"
+/*
+ * A special request type in a trial's log. A wrap is logged before it runs, so a line of this type
+ * follows if the wrap then fails.
+ */
+#define TRIAL_FAILED_WRAP "failed-wrap"
 
 struct trial_change {
 	const char *kind; /* request type, as one word without a colon */
@@ -126,6 +131,14 @@ enum trial_event {
 	EVENT_SEARCH = 'F',  /* A search for keys was attempted. */
 	EVENT_SESSION = 'S', /* A PKCS #11 session was opened. */
 	EVENT_RANDOM = 'R',  /* An HSM generated random numbers. */
+	/* A key was wrapped. The text is its reference and the wrapping key's, in decimal. */
+	EVENT_WRAP = 'W',
+	EVENT_NEW_HSM = 'H', /* A CreateHsm call succeeded. The text is the HSM's ID. */
+	/*
+	 * An active HSM was deleted while another HSM in its cluster was being created. The text
+	 * is the new HSM's ID, the deleted HSM's ID, and the number of remaining active HSMs.
+	 */
+	EVENT_EARLY_DELETION = 'D',
 };
 
 /* The libraries through which a process uses the HSMs. They determine the drill's advice. */

@@ -93,6 +93,7 @@ struct drill_difference {
 	unsigned holders, hsms;
 	uint64_t reference; /* The reference of a lost key, or 0. It is valid only in the worker. */
 	bool is_locked;     /* True for a user whom the command has locked out. */
+	bool has_mixed_names; /* True for a key whose label or ID differs between HSMs. */
 };
 struct drill_differences {
 	struct drill_difference *items; /* The differences, sorted from most to least serious. */
@@ -196,6 +197,7 @@ struct drill_step {
 	const char *kind, *subject;
 	bool is_made;
 	uint64_t deleted_key;
+	int64_t entry; /* The command's entry in the journal, or 0. */
 };
 
 /*
@@ -276,6 +278,8 @@ struct drill_trial {
 	/* For VARIANT_LAG, one line for each operation that was pending when the command ended. */
 	const char *pending;
 	const char *last_asynchronous_call; /* For VARIANT_LAG, a name such as "CreateHsm". */
+	/* For VARIANT_LAG, describes an HSM that was deleted before its replacement was active. */
+	const char *early_deletion;
 	struct drill_run runs[DRILL_RUNS_MAX];
 	/* Number of times that this trial has run the tested command. */
 	size_t n_runs;
@@ -401,6 +405,8 @@ struct drill {
 	const char *obstacle;
 	/* The warnings about original files that changed during the drill. */
 	struct drill_names change_warnings;
+	/* One warning, with a remedy, for each home directory that the drill couldn't protect. */
+	struct drill_names home_warnings;
 	bool has_input;   /* True if the tested command read from standard input. */
 	bool has_network; /* True if a service could reach the user's network. */
 };

@@ -23,6 +23,12 @@ enum network_policy {
 
 typedef void network_warn_fn(void *context, const char *text);
 
+/*
+ * Enters a new user namespace in which the process keeps its IDs, together with the namespaces that
+ * the CLONE_ flags in 'others' select. Returns 0 or an errno value. The process must be
+ * single-threaded, and a failure can't be undone.
+ */
+int user_namespace_enter(int others);
 /* Returns 0 if network_guard() could block the network, or else an errno value. */
 int network_probe(void);
 /*

@@ -2,6 +2,9 @@
 #include "api/cloudhsmv2/cloudhsmv2.h"
 
 #include "base/error.h"
+#include "base/ports.h"
+#include "base/trial.h"
+#include "store/store.h"
 
 /* The CreateHsm operation. */
 
@@ -42,12 +45,15 @@ static int create_hsm(
 	const char *address = input_text(input, "IpAddress");
 	/* Returning a requested address is the guess REQUESTED_ADDRESS. */
 	const unsigned omitted = OMIT_ENI_ID | OMIT_ENI_IP_V6 | (address ? 0 : OMIT_ENI_IP);
+	const struct trial_port *trial = store_ports(estate_store(estate))->trial;
 	struct hsm_view hsm;
 	int rc = estate_create_hsm(estate, input_text(input, "ClusterId"),
 	    input_text(input, "AvailabilityZone"), address, &hsm, err);
 
 	if (rc == 0)
 		output_hsm(answer, "Hsm", &hsm, estate_is_strict(estate) ? omitted : 0);
+	if (rc == 0 && trial && trial->event)
+		trial->event(EVENT_NEW_HSM, hsm.hsm_id);
 	return rc;
 }
 

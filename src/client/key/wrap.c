@@ -5,8 +5,11 @@
 #include "base/trial.h"
 #include "crypto/crypto.h"
 #include "partition/key/conditions.h"
+#include "store/rows/journal.h"
 
 #include <assert.h>
+#include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 struct wrapping {
@@ -162,6 +165,28 @@ static int wrap_for_keeper(struct connection *connection, struct wrapping *wrapp
 	return rc ? rc : record(connection, wrapping, err);
 }
 
+static void note_success(const struct ports *ports, const struct wrapped_key *wrapped)
+{
+	char references[48];
+
+	if (!ports->trial || !ports->trial->wrapped)
+		return;
+	snprintf(references, sizeof(references), "%" PRIu64 " %" PRIu64, wrapped->payload_reference,
+	    wrapped->wrapping_reference);
+	trial_note(ports, EVENT_WRAP, references);
+	ports->trial->wrapped(wrapped->payload_reference, wrapped->data.data, wrapped->data.len);
+}
+
+static void note_failure(const struct connection *connection)
+{
+	const struct trial_change failure = {.kind = TRIAL_FAILED_WRAP,
+	    .entry = store_entry(connection->client->store),
+	    .fault = TRIAL_NO_FAULT};
+
+	if (connection_is_in_trial(connection))
+		connection->client->ports->trial->end(&failure, false);
+}
+
 int key_wrap(struct connection *connection, const struct wrap_parameters *parameters,
     const struct key_filter *payload, const struct key_filter *wrapping,
     const struct wrap_approvals *approvals, const struct wrap_keeper *keeper,
@@ -173,21 +198,23 @@ int key_wrap(struct connection *connection, const struct wrap_parameters *parame
 	    .wrapping = wrapping,
 	    .approvals = approvals ? approvals : &none,
 	    .wrapped = WRAPPED_KEY_INIT};
-	const struct trial_port *trial = connection->client->ports->trial;
 	int rc = connection_trial_operation(connection, "key-wrap", err);
 
-	if (rc == 0)
-		rc = keeper ? wrap_for_keeper(connection, &context, keeper, err)
-			    : wrap_at_once(connection, &context, err);
+	if (rc)
+		return rc;
+	rc = keeper ? wrap_for_keeper(connection, &context, keeper, err)
+		    : wrap_at_once(connection, &context, err);
 	if (rc) {
+		/* A keeper interrupts the wrap if a PKCS #11 application only needs the length. */
+		if (rc != ERR_INTERRUPTED)
+			note_failure(connection);
 		wrapped_key_done(&context.wrapped);
 		return rc;
 	}
 	wrapped_key_done(wrapped);
 	*wrapped = context.wrapped;
 	trial_note_completed(connection->client->ports, "key-wrap");
-	if (trial && trial->wrapped)
-		trial->wrapped(wrapped->payload_reference, wrapped->data.data, wrapped->data.len);
+	note_success(connection->client->ports, wrapped);
 	return 0;
 }
 

@@ -2,7 +2,10 @@
 #include "estate/private.h"
 
 #include "base/error.h"
+#include "base/ports.h"
+#include "base/trial.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -77,6 +80,27 @@ static int begin_removal(
 	return rc == 0 ? estate_watch_health(estate, cluster, err) : rc;
 }
 
+/* Tells a drill about each HSM that is still being created when an active HSM is deleted. */
+static void note_early_deletion(
+    struct estate *estate, const struct hsm_row *hsms, size_t count, const char *deleted)
+{
+	const struct trial_port *trial = store_ports(estate->store)->trial;
+	char text[2 * RESOURCE_ID_MAX + 32];
+	size_t n_active = 0;
+
+	if (!trial || !trial->event)
+		return;
+	for (size_t i = 0; i < count; i++)
+		n_active += hsms[i].state == HSM_ACTIVE;
+	for (size_t i = 0; i < count; i++) {
+		if (hsms[i].state != HSM_CREATE_IN_PROGRESS)
+			continue;
+		snprintf(text, sizeof(text), "%.*s %.*s %zu", RESOURCE_ID_MAX, hsms[i].hsm_id,
+		    RESOURCE_ID_MAX, deleted, n_active);
+		trial->event(EVENT_EARLY_DELETION, text);
+	}
+}
+
 static int delete_chosen(struct estate *estate, struct cluster_row *cluster,
     const struct hsm_choice *choice, char deleted[RESOURCE_ID_MAX + 1], struct error *err)
 {
@@ -92,7 +116,11 @@ static int delete_chosen(struct estate *estate, struct cluster_row *cluster,
 		rc = error_raisef(err, ERR_API_NOT_FOUND, "Cluster '%s' does not contain HSM '%s'.",
 		    cluster->cluster_id, choice_text(choice));
 	} else {
+		const bool was_active = hsms[i].state == HSM_ACTIVE;
+
 		rc = begin_removal(estate, cluster, &hsms[i], err);
+		if (rc == 0 && was_active)
+			note_early_deletion(estate, hsms, count, hsms[i].hsm_id);
 		memcpy(deleted, hsms[i].hsm_id, sizeof(hsms[i].hsm_id));
 	}
 	free(hsms);

@@ -243,7 +243,8 @@ static void add_step(const struct setup *setup, struct request_log *request_log,
 	struct drill_step step = {.run = run,
 	    .has_fault = !trial->was_injected && columns[HAS_FAULT][0] == '1',
 	    .is_made = is_applied_change(columns),
-	    .deleted_key = deleted_key(columns)};
+	    .deleted_key = deleted_key(columns),
+	    .entry = strtoll(columns[ENTRY], NULL, 10)};
 
 	/* A request that succeeded without a lasting change concerned a session key. */
 	step.is_rejected = !step.is_made && !step.has_fault && columns[IS_READ][0] != '1' &&
@@ -263,6 +264,19 @@ static void add_step(const struct setup *setup, struct request_log *request_log,
 	*POOL_ADD(setup->pool, trial->steps, trial->n_steps) = step;
 }
 
+/* Marks the latest wrap of the command that has this journal entry as failed. */
+static void reject_wrap(struct drill_trial *trial, int64_t entry)
+{
+	for (size_t i = trial->n_steps; i-- > 0;) {
+		struct drill_step *step = &trial->steps[i];
+
+		if (step->entry == entry && strcmp(step->kind, DRILL_WRAP) == 0) {
+			step->is_rejected = !step->has_fault;
+			return;
+		}
+	}
+}
+
 /* Compares the trial's steps, which must not be shortened yet, with the baseline's changes. */
 static void compare_work(const struct setup *setup, struct drill_trial *trial)
 {
@@ -274,7 +288,8 @@ static void compare_work(const struct setup *setup, struct drill_trial *trial)
 		const struct drill_step *step = &trial->steps[i];
 
 		work->was_target_applied |= step->has_fault && step->is_made;
-		work->has_rejection |= step->is_rejected && step->run == trial->n_runs;
+		work->has_rejection |= step->is_rejected && step->run == trial->n_runs &&
+				       strcmp(step->kind, DRILL_WRAP) != 0;
 		if (step->is_made && tallies_add(setup->pool, &made, step->kind) <=
 					 tallies_get(&setup->changes, step->kind))
 			n_expected++;
@@ -298,7 +313,10 @@ int changes_read_trial(const struct setup *setup, size_t number, const size_t *r
 		while (run < trial->n_runs &&
 		       columns[KIND] >= (char *)request_log.text.data + run_starts[run])
 			run++;
-		add_step(setup, &request_log, columns, run, trial);
+		if (strcmp(columns[KIND], TRIAL_FAILED_WRAP) == 0)
+			reject_wrap(trial, strtoll(columns[ENTRY], NULL, 10));
+		else
+			add_step(setup, &request_log, columns, run, trial);
 		n_copies += is_copy(columns);
 	}
 	compare_work(setup, trial);

@@ -33,6 +33,12 @@ MUST_CHECK int isolation_begin(struct setup *setup, struct error *err);
 MUST_CHECK int isolation_allow_rename(
     const struct setup *setup, bool *has_changed, struct error *err);
 /*
+ * After the first baseline run has failed, gives up the mounts if they needed a user namespace of
+ * their own, and if Landlock can guard the same originals. Sets '*has_changed' if it did so.
+ */
+MUST_CHECK int isolation_leave_user_namespace(
+    const struct setup *setup, bool *has_changed, struct error *err);
+/*
  * After the first baseline run has failed, tries another treatment of the targets of the user's
  * links. Sets '*has_changed' to false if there is nothing left to try.
  */

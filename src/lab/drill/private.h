@@ -48,6 +48,13 @@ struct exports {
 	size_t n_saved;   /* The deleted keys whose wrapped form is in the command's files. */
 };
 
+/* Counts the envelope keys, which are the session keys that are needed to unwrap a deleted key. */
+struct envelopes {
+	size_t n_used;
+	size_t n_wrapped; /* The envelope keys that the command wrapped in turn. */
+	size_t n_saved;   /* The envelope keys whose wrapped form is in the command's files. */
+};
+
 /* A key that exists before the command runs, and that the baseline wraps and deletes. */
 struct exported_key {
 	uint64_t reference;
@@ -83,6 +90,13 @@ struct setup {
 	/* The output files that the tested command writes in every baseline run. */
 	struct drill_names outputs;
 	struct exports exports;
+	struct envelopes envelopes;
+	/*
+	 * True if the baseline exports none of the session keys under which it wraps deleted keys.
+	 * Those are then likely public keys, so any exported session key might be their private
+	 * key.
+	 */
+	bool has_public_envelopes;
 	struct exported_key *exported_keys;
 	size_t n_exported_keys;
 	/*
@@ -184,8 +198,11 @@ void logins_compare(struct drill *drill);
 MUST_CHECK int waits_learn(struct setup *setup, struct drill *drill, struct error *err);
 /* In a worker, returns the settings for a trial, with more time if the command has to wait. */
 struct setup waits_adjust_limits(const struct setup *setup, const struct drill_trial *trial);
-/* Call this as soon as the command of the trial DRILL_WAITS has ended. */
-MUST_CHECK int waits_read_pending(
+/*
+ * Records the pending operations, and any HSM that was deleted too early. Call this as soon as the
+ * command of the trial DRILL_WAITS has ended.
+ */
+MUST_CHECK int waits_check(
     const struct setup *setup, size_t number, struct drill_trial *trial, struct error *err);
 
 /* trial.c */

@@ -69,6 +69,7 @@ static void transfer_result(struct channel *channel, struct drill_trial *trial)
 	transfer_text(channel, &trial->command);
 	transfer_text(channel, &trial->pending);
 	transfer_text(channel, &trial->last_asynchronous_call);
+	transfer_text(channel, &trial->early_deletion);
 
 	TRANSFER(channel, trial->lapse);
 	transfer_text(channel, &trial->lapse.program);

@@ -201,7 +201,8 @@ static enum drill_verdict verdict_of(const struct drill_trial *trial)
 		return DRILL_LOST;
 	if (has_failed(trial) || trial->lapse.reason == REASON_NO_RECOVERY)
 		return DRILL_STUCK;
-	if (differences->count > 0 || trial->lapse.reason == REASON_IGNORED_ERROR)
+	if (differences->count > 0 || trial->lapse.reason == REASON_IGNORED_ERROR ||
+	    trial->early_deletion)
 		return DRILL_SILENT;
 	if (drill_has_timeout(trial))
 		return DRILL_STUCK;
@@ -273,7 +274,7 @@ static int execute_trial(
 	if (tests_waits && drill_has_timeout(trial))
 		return rc;
 	if (rc == 0 && tests_waits)
-		rc = waits_read_pending(setup, number, trial, err);
+		rc = waits_check(setup, number, trial, err);
 	if (rc == 0)
 		rc = lapses_check(setup, number, trial, err);
 	/* Don't rerun an application that never recovered, because a restart hides that bug. */

@@ -45,13 +45,13 @@ static int map_to_itself(const char *path, unsigned id)
  * Enters the namespaces as an unprivileged user. Supplementary groups can't be mapped, but the
  * kernel still applies their permissions.
  */
-static int enter_as_user(void)
+static int enter_as_user(int others)
 {
 	const uid_t user = geteuid();
 	const gid_t group = getegid();
 	int failure;
 
-	if (unshare(CLONE_NEWUSER | CLONE_NEWNET) != 0)
+	if (unshare(CLONE_NEWUSER | others) != 0)
 		return errno;
 	failure = map_to_itself("/proc/self/uid_map", user);
 	if (failure == 0)
@@ -116,7 +116,7 @@ static int failure_of_child(pid_t pid)
  * other users' files only if all IDs are mapped. Only a process outside the namespace can write
  * such a mapping, so we fork a helper.
  */
-static int enter_as_root(void)
+static int enter_as_root(int others)
 {
 	int gate[2], failure, mapping;
 	pid_t helper;
@@ -126,11 +126,16 @@ static int enter_as_root(void)
 	helper = fork();
 	if (helper == 0)
 		_exit(map_parent(gate));
-	failure = helper < 0 || unshare(CLONE_NEWUSER | CLONE_NEWNET) != 0 ? errno : 0;
+	failure = helper < 0 || unshare(CLONE_NEWUSER | others) != 0 ? errno : 0;
 	close(gate[0]);
 	close(gate[1]);
 	mapping = failure_of_child(helper);
 	return failure != 0 ? failure : mapping;
+}
+
+int user_namespace_enter(int others)
+{
+	return geteuid() == 0 ? enter_as_root(others) : enter_as_user(others);
 }
 
 static int enable_loopback(void)
@@ -150,7 +155,7 @@ static int enter(void)
 	int failure = unshare(CLONE_NEWNET) != 0 ? errno : 0;
 
 	if (failure != 0)
-		failure = geteuid() == 0 ? enter_as_root() : enter_as_user();
+		failure = user_namespace_enter(CLONE_NEWNET);
 	return failure == 0 ? enable_loopback() : failure;
 }
 

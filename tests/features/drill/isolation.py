@@ -849,7 +849,8 @@ class MirrorTest(OutsideCase):
             os.utime(directory, (0, 0))
         result = self.keeps_originals(ALL_MODES.values(), """[ $(find ~/requests -type f | wc -l) = 120 ]
             [ $(find ~/requests done -type d -mtime +30 | wc -l) = 2 ]""")
-        self.assertEqual((result.data["uncopied-paths"], result.data["limits"], result.stderr.count("..")),
+        limits = [each for each in result.data["limits"] if "protect your home directory" not in each["reason"]]
+        self.assertEqual((result.data["uncopied-paths"], limits, result.stderr.count("..")),
                          ([], [], 0))
 
     def test_directory_that_does_not_fit_is_named_before_the_first_run_and_in_the_result(self):
@@ -859,7 +860,7 @@ class MirrorTest(OutsideCase):
             result = self.keeps_originals([machine], "[ -e ~/requests/0.wrapped ]", "--max-copy", "1")
             self.assertIn(f"which the command might change: {requests}.", result.stderr)
             self.assertEqual(result.data["uncopied-paths"], [requests])
-            self.assertIn(requests, result.data["limits"][0]["reason"])
+            self.assertIn(requests, result.data["limits"][-1]["reason"])
 
     def test_result_names_a_socket_that_the_copy_lacks(self):
         with socket.socket(socket.AF_UNIX) as agent:
@@ -1116,6 +1117,46 @@ class TemporaryDirectoryTest(OutsideCase):
         self.drill_in_checkout('ln "$(mktemp)" ~/linked$$; [ ! -e ../.localhsm-tmp ]')
 
 
+class UnprotectedHomeTest(IsolationCase):
+    def test_limit_names_the_directory_and_a_remedy(self):
+        for machine in one_of(self, WATCH_ONLY):
+            limit, = self.passes(machine, "carol")["limits"]
+            self.assertRegex(limit["reason"], f"couldn't protect your home directory, {self.user},.*Back up")
+
+
+@unittest.skipUnless("user" in WITH_MOUNTS, "it needs user namespaces")
+class NetworkOptionTest(OutsideCase):
+    def setUp(self):
+        super().setUp()
+        os.symlink(self.secret.parent, self.estate.work + "/secrets")
+
+    def test_originals_stay_protected(self):
+        for machine in WITH_MOUNTS.values():
+            result = self.keeps_originals([machine], f"rm secrets/admin; touch {self.user}/new", "--network")
+            self.assertEqual((result.data["protection"], result.stderr), ("mount-namespace", ""))
+
+    @unittest.skipIf(LANDLOCK_VERSION < 4, "it needs Landlock's network rules")
+    def test_database_is_reachable_but_the_users_own_endpoint_is_not(self):
+        with socket.create_server(("127.0.0.1", 0)) as database:
+            self.estate.write("script.sh", PRELUDE + f""": </dev/tcp/127.0.0.1/{database.getsockname()[1]} &&
+                ! : </dev/tcp/127.0.0.1/$PORT && carol""")
+            # The server must share the drill's user namespace, as it does on a real host.
+            result = self.estate.run(*WITH_MOUNTS["user"], "bash", "-c", f"""exec 3< <(exec localhsm serve --port 0)
+                trap "kill $!" EXIT
+                export PORT=$(grep -m 1 -Eo '127.0.0.1:[0-9]+' <&3 | cut -d : -f 2)
+                localhsm drill --network {shlex.join(ONE_TRIAL)} -- bash script.sh""", env=self.env, check=True)
+        self.assertEqual(result.data["protection"], "mount-namespace")
+
+    @unittest.skipIf(LANDLOCK_VERSION < 3, "it needs Landlock")
+    def test_socket_in_the_home_directory_still_works(self):
+        connect = "import socket, sys; socket.socket(socket.AF_UNIX).connect(sys.argv[1])"
+        with socket.socket(socket.AF_UNIX) as database:
+            database.bind(self.user + "/db")
+            database.listen(100)
+            script = f"{sys.executable} -ISc '{connect}' {self.user}/db; rm {self.secret} || :"
+            self.keeps_originals([WITH_MOUNTS["user"]], script, "--network")
+
+
 @unittest.skipUnless("root" in WITH_MOUNTS, "it needs mount namespaces")
 class SudoTest(OutsideCase):
     """Imitates sudo, for a user whose home directory is 'outside'."""
@@ -1149,6 +1190,7 @@ class SudoTest(OutsideCase):
             self.assertIn(self.warning, result.stderr.partition("was modified")[0])
             self.assertEqual(result.data["uncopied-paths"], [])
             self.assertIn(f"{self.secret} was modified", result.data["limits"][0]["reason"])
+            self.assertRegex(result.data["limits"][1]["reason"], f"{self.warning}.*(sudo env HOME|Back up)")
 
         (self.outside / "disk").mkdir()
         assert_exposed(self.sudo + with_mount("-t", "tmpfs", "none", str(self.outside / "disk")))

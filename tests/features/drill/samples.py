@@ -69,6 +69,8 @@ LOGIN = f"login --username alice --role crypto-user --password {PASSWORD}"
 CREATE_KEY = shell("create_key", GENERATE, "label=new")
 DELETE_KEY = shell("delete_key", "key delete --filter attr.label=data", "label=data")
 SET = "key set-attribute --filter attr.label=data --name"
+SET_TWICE = """[ -s reference ] || cloudhsm-cli key list --filter attr.label=data | grep -o '0x[0-9a-f]*' >reference
+for _ in 1 2; do cloudhsm-cli key set-attribute --filter key-reference=$(cat reference) --name {}; done"""
 BOB, CAROL = "--username bob --role crypto-user", f"--username carol --role crypto-user --password {PASSWORD}"
 CHECKED = "hsm() {\nSAMPLE}\n"
 WRAP = "key wrap aes-no-pad --payload-filter attr.label=data --wrapping-filter attr.label=kek"
@@ -186,7 +188,10 @@ ROWS = {
                               "label=kek"),
     "partial attribute": change("key-coverage", "key-set-attribute:1:lost-write", f"{SET} extractable --value false",
                                 "label=data"),
-    "partial label": change("key-coverage", "key-set-attribute:1:lost-write", f"{SET} label --value old", "label=old"),
+    "partial label": Row("", "coverage", "key-set-attribute:1:lost-write+INCONSISTENT_LABEL", "set -e\nBODY",
+                         f"cloudhsm-cli {SET} label --value old", SET_TWICE.format("label --value old")),
+    "partial ID": Row("", "coverage", "key-set-attribute:1:lost-write", "set -e\nBODY",
+                      f"cloudhsm-cli {SET} id --value 0x01", SET_TWICE.format("id --value 0x01")),
     "partial user": change("user-coverage", "user-create:1:unreachable", f"user create {CAROL}", "name=carol",
                            login=ADMIN, estate=TWO_CLUSTERS),
     "partial deletion of a user": change("user-coverage", "user-delete:1:lost-write",

@@ -36,6 +36,7 @@ class ServiceTest(ServiceCase):
         self.assertEqual(dict.fromkeys(["idle-outage", "idle-outage+" + LOGIN_GUESS], ("stuck", "no-recovery")),
                          {name: (trial["verdict"], trial["reason"]) for name, trial in trials.items()})
         self.assertEqual(["no-recovery"], self.causes())
+        self.assertIn("create your session keys again", self.report["findings"][0]["advice"])
         self.assertIn("CKR_KEY_HANDLE_INVALID", trials["idle-outage"]["errors"])
 
     def test_only_option_shows_the_last_lines_of_the_log(self):

@@ -88,6 +88,7 @@ class SupervisionTest(ServiceCase):
     def test_small_sample_is_not_repeated_until_it_misses_the_dead_workers(self):
         trial = self.scenarios("dead-neighbor", "--only", "throttle", "--requests", "10", *SOON, status=1)["throttle"]
         self.assertEqual(("stuck", "no-recovery"), (trial["verdict"], trial["reason"]))
+        self.assertRegex(self.report["findings"][0]["advice"], "^Look for the cause in the service's log")
 
     def test_workers_that_each_fail_once_pass(self):
         trial = self.scenarios("stale-workers", "--only", "throttle", "--requests", "1", status=0)["throttle"]
@@ -125,7 +126,8 @@ class SupervisionTest(ServiceCase):
 
     def test_another_instance_receives_only_one_request(self):
         log = pathlib.Path(self.shared_file("requests"))
-        for prefix, options in ((), ["--network"]), *((each, []) for each in one_of(self, WITHOUT_MOUNTS)):
+        for prefix, options in (*((each, ["--network"]) for each in ((), *one_of(self, WITH_MOUNTS))),
+                                *((each, []) for each in one_of(self, WITHOUT_MOUNTS))):
             with self.subTest(prefix):
                 log.write_text("")
                 result = self.run_service("", *options, prefix=prefix, request=f"echo request >>{log}")

@@ -382,6 +382,32 @@ class EvidenceTest(DrillCase):
         self.assertEqual(self.explain(script, "key-generate:1:throttled"), ("silent", "missing-output"))
         self.assertEqual(self.explain(script, "key-wrap:1:throttled"), ("lost", "ignored-failure"))
 
+    def test_key_is_lost_without_the_session_key_that_unwraps_it(self):
+        def aes(label):
+            return f"key generate-symmetric aes --key-length-bytes 32 --label {label} --session --attributes wrap=true"
+
+        def wrap(payload, key, mechanism="aes-pkcs5-pad"):
+            return (f"key wrap {mechanism} --payload-filter attr.label={payload} --wrapping-filter attr.label={key} "
+                    f"--path {payload}.bin")
+
+        delete = "key delete --filter attr.label=data"
+        pair = ("key generate-asymmetric-pair rsa --modulus-size-bits 2048 --public-exponent 65537 --session "
+                "--public-label public --private-label private --public-attributes wrap=true")
+        oaep = "rsa-oaep --hash-function sha256 --mgf mgf1-sha256"
+        for verdict, *lines in (
+                ("lost", aes("a"), wrap("a", "kek"), wrap("data", "a"), delete),
+                ("lost", aes("a"), aes("b"), wrap("b", "kek"), wrap("a", "b"), wrap("data", "a"), delete),
+                ("lost", pair, wrap("private", "kek"), wrap("data", "public", oaep), delete),
+                ("silent", aes("a"), wrap("a", "kek"), wrap("data", "a")),
+                ("silent", aes("a"), aes("b"), wrap("b", "kek"), wrap("a", "kek"), wrap("data", "a"), delete)):
+            script = "\n".join(["cloudhsm-cli interactive <<END", lab.LOGIN_ALICE, *lines, "END"])
+            self.assertEqual(self.explain(script, "key-wrap:1:throttled")[0], verdict, script)
+
+    def test_failed_wrap_is_marked(self):
+        trial = self.trial(f"{WRAP}-missing; {WRAP}; carol", "user-create:1:throttled")
+        self.assertEqual([step.get("rejected", False) for step in trial["steps"] if "key wrap" in step["command"]],
+                         [True, False] * 2)
+
     def test_rerun_skips_a_step_only_if_work_is_missing(self):
         self.assertEqual(self.explain("mkdir begun || exit 0; carol", "user-create:1:throttled"),
                          ("silent", "skipped-step"))
@@ -461,6 +487,18 @@ class WaitsTest(DrillCase):
         result = self.run_drill(script, "--only", "waits", "--output", "text")
         self.assertEqual(result.status, 1, result)
         self.assertIn("its last asynchronous call was DeleteHsm.", " ".join(result.stdout.split()))
+
+    def test_hsms_must_not_be_deleted_before_their_replacement_is_active(self):
+        first, second, _ = (f"localhsm cloudhsmv2 delete-hsm --cluster-id {self.estate.clusters['source']} "
+                            f"--hsm-id {hsm['hsm-id']}"
+                            for hsm in self.estate.lab_command("status").data["clusters"][0]["hsms"])
+        for options in (), ("--lag", "short"):
+            trial = self.drill(self.add_hsm(f"{first}; {second}"), "--only", "waits", *options, status=1)["waits"]
+            self.assertEqual((trial["verdict"], trial["reason"]), ("silent", "missing-wait"))
+            self.assertRegex(trial["early-deletion"], f"{second.split()[-1]} .* left one active HSM")
+        for script in (self.add_hsm(f"{first}; until is_active; do :; done; {second}"),
+                       f"{first}; {second}; {self.add_hsm('')}"):
+            self.assertEqual(self.trial(script, "waits")["verdict"], "same")
 
     def test_script_that_polls_passes(self):
         self.assertEqual(self.trial(self.add_hsm("until is_active; do :; done"), "waits")["verdict"], "same")

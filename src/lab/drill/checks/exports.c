@@ -6,12 +6,16 @@
  *
  * A key that exists before the command runs has the same reference in every run, so it can also be
  * checked by that reference. The keys that the command creates can only be counted.
+ *
+ * A key that was wrapped under a session key is also lost if the baseline exports that session key
+ * and the trial doesn't, because nothing can unwrap the key after the session has ended.
  */
 #include "lab/drill/checks.h"
 
 #include "base/plural.h"
 #include "base/text.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 /* Returns true if the key existed before the command ran, and no cluster has it now. */
@@ -132,6 +136,97 @@ static void list_exported_keys(struct setup *setup, const struct password_notes 
 	}
 }
 
+/* The successful wraps of one trial. */
+struct wraps {
+	struct pool *pool;
+	struct wrap {
+		uint64_t payload, wrapping_key;
+	} * items;
+	size_t count;
+};
+
+static void add_wrap(void *context, const struct event *event)
+{
+	struct wraps *wraps = context;
+	struct wrap *wrap;
+	char *rest;
+
+	if (event->type != EVENT_WRAP)
+		return;
+	wrap = POOL_ADD(wraps->pool, wraps->items, wraps->count);
+	wrap->payload = strtoull(event->text, &rest, 10);
+	wrap->wrapping_key = strtoull(rest, NULL, 10);
+}
+
+struct envelope_search {
+	const struct setup *setup;
+	const struct drill_state *state;
+	const struct drill_trial *trial;
+	uint64_t *keys;
+	size_t count;
+};
+
+/* Adds the key if it is a session key, which is one that has vanished without a deletion. */
+static void add_envelope(struct envelope_search *search, uint64_t reference)
+{
+	for (size_t i = 0; i < search->count; i++) {
+		if (search->keys[i] == reference)
+			return;
+	}
+	if (!drill_state_has_key(search->state, reference) &&
+	    !was_deleted(search->setup, search->state, search->trial, reference))
+		*POOL_ADD(search->setup->pool, search->keys, search->count) = reference;
+}
+
+static void find_envelopes(struct envelope_search *search, const struct wraps *wraps)
+{
+	for (size_t i = 0; i < wraps->count; i++) {
+		if (was_deleted(
+			search->setup, search->state, search->trial, wraps->items[i].payload))
+			add_envelope(search, wraps->items[i].wrapping_key);
+	}
+	/* An envelope key can depend on another session key, so the list grows during this loop. */
+	for (size_t known = 0; known < search->count; known++) {
+		for (size_t i = 0; i < wraps->count; i++) {
+			if (wraps->items[i].payload == search->keys[known])
+				add_envelope(search, wraps->items[i].wrapping_key);
+		}
+	}
+	if (search->count == 0 || !search->setup->has_public_envelopes)
+		return;
+	for (size_t i = 0; i < wraps->count; i++)
+		add_envelope(search, wraps->items[i].payload);
+}
+
+static int count_envelopes(const struct setup *setup, size_t number,
+    const struct drill_state *state, const struct drill_trial *trial,
+    const struct password_notes *notes, struct envelopes *envelopes, struct error *err)
+{
+	struct envelope_search search = {setup, state, trial};
+	struct wraps wraps = {.pool = setup->pool};
+	char path[PATH_MAX];
+	long offset = 0;
+	const int rc = events_read(
+	    trial_path(setup, number, TRIAL_EVENTS, path), &offset, add_wrap, &wraps, err);
+
+	if (rc != 0)
+		return rc;
+	find_envelopes(&search, &wraps);
+	*envelopes = (struct envelopes){.n_used = search.count};
+	for (size_t i = 0; i < search.count; i++) {
+		envelopes->n_wrapped += was_wrapped(notes, search.keys[i]);
+		envelopes->n_saved += is_saved(setup, number, notes, search.keys[i]);
+	}
+	return pool_check(setup->pool, err);
+}
+
+/* A trial that used fewer envelope keys than the baseline, but exported all of them, lacks none. */
+static bool lacks_envelope(const struct envelopes *actual, const struct envelopes *expected)
+{
+	return (actual->n_wrapped < expected->n_wrapped && actual->n_wrapped < actual->n_used) ||
+	       (actual->n_saved < expected->n_saved && actual->n_saved < actual->n_used);
+}
+
 int exports_learn(struct setup *setup, struct error *err)
 {
 	struct drill_trial baseline = {.change = NULL};
@@ -147,7 +242,12 @@ int exports_learn(struct setup *setup, struct error *err)
 	setup->only_exports = tallies_get(&setup->changes, "key-unwrap") == 0 &&
 			      tallies_get(&setup->changes, "ImportKeyMaterial") == 0;
 	setup->exports = count_exports(setup, 0, setup->baseline, &baseline, &notes);
-	return pool_check(setup->pool, err);
+	rc = count_envelopes(setup, 0, setup->baseline, &baseline, &notes, &setup->envelopes, err);
+	if (rc != 0 || setup->envelopes.n_used == 0 || setup->envelopes.n_wrapped > 0)
+		return rc;
+	setup->has_public_envelopes = true;
+	return count_envelopes(
+	    setup, 0, setup->baseline, &baseline, &notes, &setup->envelopes, err);
 }
 
 /*
@@ -196,6 +296,7 @@ int exports_check(const struct setup *setup, size_t number, const struct drill_s
 	const struct exports *expected = &setup->exports;
 	struct drill_differences *found = &trial->differences;
 	struct password_notes notes;
+	struct envelopes envelopes = {.n_used = 0};
 	struct exports actual;
 	const char *detail;
 	enum loss loss;
@@ -204,6 +305,8 @@ int exports_check(const struct setup *setup, size_t number, const struct drill_s
 	if (!trial->change || expected->n_wrapped == 0 || !has_deleted_all(setup, state, trial))
 		return 0;
 	rc = traces_read(setup, number, TRIAL_WRAPS, &notes, err);
+	if (rc == 0)
+		rc = count_envelopes(setup, number, state, trial, &notes, &envelopes, err);
 	if (rc != 0)
 		return rc;
 	actual = count_exports(setup, number, state, trial, &notes);
@@ -226,6 +329,11 @@ int exports_check(const struct setup *setup, size_t number, const struct drill_s
 		    "of the key. The drill found only %zu exported %s in those files, but "
 		    "expected %zu",
 		    COUNTED(actual.n_saved, "key"), expected->n_saved);
+	else if (actual.n_wrapped >= expected->n_wrapped &&
+		 lacks_envelope(&envelopes, &setup->envelopes))
+		detail = "is lost. The command wrapped the key under a session key. The baseline "
+			 "run exports the session key that unwraps it, but this trial kept no copy "
+			 "of that session key";
 	else
 		return 0;
 	*POOL_ADD(setup->pool, found->items, found->count) = (struct drill_difference){

@@ -193,6 +193,8 @@ static void add_home(const struct setup *setup, struct private_directories *foun
 		add_directory(setup, home ? home : user->pw_dir, false, found);
 	if (user && found->count > 0)
 		found->items[0].only_links = true;
+	if (home && found->count > 0)
+		setup->isolation->home = found->items[0].path;
 }
 
 const char *directories_find_sudo_home(const struct setup *setup)

@@ -18,6 +18,11 @@
 #define MOUNTED_TEMPORARY ".localhsm-tmp"
 #define IGNORE_EVERYTHING "*\n"
 
+#define SET_HOME                                                                                   \
+	"To protect the directory, start the drill with 'sudo env HOME=\"$HOME\" localhsm drill'."
+#define USE_OTHER_SYSTEM                                                                           \
+	"Back up the directory, or run the drill on a system that allows mount namespaces."
+
 /*
  * The workers are separate processes, so the warnings are kept in files in the workspace. Each text
  * ends with a NUL byte.
@@ -127,7 +132,8 @@ bool isolation_enter(const struct setup *setup, size_t number, const char **argv
 	if (!set_temporary(setup, number))
 		return false;
 	if (isolation->has_mounts)
-		return mounts_enter(setup, trial_path(setup, number, "", path));
+		return mounts_enter(setup, trial_path(setup, number, "", path)) &&
+		       landlock_enter(&isolation->landlock);
 	return chdir(trial_file(setup, number, isolation->directory, path)) == 0 &&
 	       setenv("PWD", path, 1) == 0 && landlock_enter(&isolation->landlock);
 }
@@ -251,21 +257,32 @@ static int add_sudo_home(const struct setup *setup, struct error *err)
 	return rc;
 }
 
-/* If the home directory of the user who ran sudo isn't guarded, warns and starts to compare it. */
-static void expose_sudo_home(const struct setup *setup)
+/* Returns a warning if the home directory of the user who ran sudo isn't guarded, or else NULL. */
+static const char *describe_sudo_home(const struct setup *setup)
 {
-	struct isolation *isolation = setup->isolation;
+	const struct isolation *isolation = setup->isolation;
 	const char *home = isolation->sudo_home;
 
 	if (!home || trees_contain(&isolation->guarded, home) ||
 	    trees_contain(&isolation->shared, home))
+		return NULL;
+	return pool_format(setup->pool,
+	    "The drill can't mount an overlay on %s, the home directory of the user who ran sudo. "
+	    "If the command writes to that directory, it can change your original files, and the "
+	    "drill might not notice. %s",
+	    obstacles_quote_path(setup->pool, home),
+	    isolation->has_mounts || landlock_is_complete() ? SET_HOME : USE_OTHER_SYSTEM);
+}
+
+/* If the home directory of the user who ran sudo isn't guarded, warns and starts to compare it. */
+static void expose_sudo_home(const struct setup *setup)
+{
+	const char *warning = describe_sudo_home(setup);
+
+	if (!warning)
 		return;
-	drill_names_add(setup->pool, &isolation->exposed, home);
-	isolation_warn(setup,
-	    pool_format(setup->pool,
-		"The drill can't mount an overlay on %s, the home directory of the user who ran "
-		"sudo. If the command writes to that directory, it can change your original files",
-		obstacles_quote_path(setup->pool, home)));
+	drill_names_add(setup->pool, &setup->isolation->exposed, setup->isolation->sudo_home);
+	isolation_warn(setup, warning);
 }
 
 static int add_directories(const struct setup *setup, struct error *err)
@@ -276,7 +293,10 @@ static int add_directories(const struct setup *setup, struct error *err)
 	isolation->others.count = isolation->mount_points.count = 0;
 	isolation->has_mounted_mirror = false;
 	isolation->outer_mount = NULL;
-	isolation->has_mounts = isolation->has_mounts && can_mount(setup);
+	if (isolation->has_mounts && !can_mount(setup)) {
+		isolation->needs_user_namespace = setup->request->wants_network;
+		isolation->has_mounts = isolation->needs_user_namespace && can_mount(setup);
+	}
 	isolation->needs_redirection = !isolation->has_mounts;
 	for (size_t i = 0; rc == 0 && i < isolation->wanted.count; i++)
 		rc = add_directory(setup, &isolation->wanted.items[i], err);
@@ -398,7 +418,7 @@ static int begin_arrangement(const struct setup *setup, struct error *err)
 	/* A rename from TMPDIR to the working directory works only if they share a mount. */
 	if (isolation->outer_mount)
 		rc = place_temporary(setup, isolation->outer_mount, err);
-	else if (!isolation->has_mounts)
+	if (rc == 0 && (!isolation->has_mounts || isolation->needs_user_namespace))
 		rc = landlock_prepare(setup, err);
 	return rc == 0 ? mirror_fill_mounted(setup, err) : rc;
 }
@@ -421,13 +441,15 @@ static int build_arrangement(const struct setup *setup, struct error *err)
 }
 
 /*
- * Switches to redirection. A missing overlay must not expose the targets, so they stay guarded,
- * except with --use-original: only a mount can exempt a path from a guarded directory.
+ * Switches to redirection. A missing overlay or --network must not expose the targets, so
+ * 'guards_targets' keeps them guarded. That is impossible with --use-original, because only a mount
+ * can exempt a path from a guarded directory.
  */
-static int give_up_mounts(const struct setup *setup, const char *why, struct error *err)
+static int give_up_mounts(
+    const struct setup *setup, bool guards_targets, const char *why, struct error *err)
 {
 	struct isolation *isolation = setup->isolation;
-	const bool keeps_guards = isolation->has_mounted_mirror && isolation->n_named == 0;
+	const bool keeps_guards = guards_targets && isolation->n_named == 0;
 
 	for (size_t i = 0; keeps_guards && i < isolation->others.count; i++) {
 		const struct private_directory *other = &isolation->others.items[i];
@@ -446,7 +468,8 @@ static int arrange(const struct setup *setup, struct error *err)
 
 	if (rc != 0 || !setup->isolation->has_mounts || can_mount(setup))
 		return rc;
-	return give_up_mounts(setup, "one of the drill's mounts failed", err);
+	return give_up_mounts(
+	    setup, setup->isolation->has_mounted_mirror, "one of the drill's mounts failed", err);
 }
 
 int isolation_begin(struct setup *setup, struct error *err)
@@ -495,8 +518,24 @@ int isolation_allow_rename(const struct setup *setup, bool *has_changed, struct 
 		*has_changed |= isolation->others.items[i].is_target;
 	if (!*has_changed)
 		return 0;
-	return give_up_mounts(
-	    setup, "the command needs a rename or hard link that fails in a mount namespace", err);
+	return give_up_mounts(setup, isolation->has_mounted_mirror,
+	    "the command needs a rename or hard link that fails in a mount namespace", err);
+}
+
+int isolation_leave_user_namespace(const struct setup *setup, bool *has_changed, struct error *err)
+{
+	struct isolation *isolation = setup->isolation;
+
+	*has_changed = isolation->has_mounts && isolation->needs_user_namespace &&
+		       isolation->n_named == 0 && landlock_is_complete();
+	if (!*has_changed)
+		return 0;
+	isolation_warn(setup,
+	    "The command failed in the drill's namespaces. With --network, it might need a "
+	    "Unix socket or a program such as ssh that doesn't work there. The drill tries "
+	    "again without mounts, which protects your files less well");
+	isolation->has_tried_originals = false;
+	return give_up_mounts(setup, true, "the command failed in a mount namespace", err);
 }
 
 int isolation_fall_back(const struct setup *setup, bool *has_changed, struct error *err)
@@ -529,6 +568,22 @@ bool isolation_is_temporary(const struct setup *setup, const char *path)
 	return setup->isolation->temporary && path_within(setup->isolation->temporary, path);
 }
 
+static void list_unprotected_homes(const struct setup *setup, struct drill_names *warnings)
+{
+	const struct isolation *isolation = setup->isolation;
+	const char *sudo_warning = describe_sudo_home(setup);
+
+	if (sudo_warning)
+		drill_names_add(setup->pool, warnings, sudo_warning);
+	if (isolation->home && !isolation->has_mounts && !isolation->landlock.protects_files)
+		drill_names_add(setup->pool, warnings,
+		    pool_format(setup->pool,
+			"The drill couldn't protect your home directory, %s, with either mounts or "
+			"Landlock. If the command writes there by a hard-coded path, it can change "
+			"your original files. " USE_OTHER_SYSTEM,
+			obstacles_quote_path(setup->pool, isolation->home)));
+}
+
 void isolation_end(struct setup *setup, struct drill *drill)
 {
 	struct isolation *isolation = setup->isolation;
@@ -537,6 +592,7 @@ void isolation_end(struct setup *setup, struct drill *drill)
 		return;
 	watch_end_neighbors(setup);
 	drill->change_warnings = read_warnings(setup, CHANGE_WARNINGS);
+	list_unprotected_homes(setup, &drill->home_warnings);
 	drill->has_mounts = isolation->has_mounts;
 	drill->has_landlock =
 	    isolation->landlock.protects_files && !isolation->landlock.allows_public;

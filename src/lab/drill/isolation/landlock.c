@@ -126,6 +126,7 @@ static bool allow_unguarded(
 static bool allow_other_files(const struct setup *setup)
 {
 	const struct drill_names *guarded = &setup->isolation->guarded;
+	const struct landlock *landlock = &setup->isolation->landlock;
 	struct listing files = {.setup = setup};
 	bool is_done;
 
@@ -138,7 +139,8 @@ static bool allow_other_files(const struct setup *setup)
 			    &files, pool_copy(&files.pool, path, (size_t)(slash - path) + 1), true);
 	}
 	array_sort(files.items, files.count, sizeof(*files.items), by_inode);
-	is_done = allow_unguarded(setup, &files, "/");
+	is_done = allow_unguarded(setup, &files, "/") &&
+		  allow_path(landlock->ruleset, landlock->rights, setup->request->workspace);
 	setup->pool->failed |= files.pool.failed;
 	pool_done(&files.pool);
 	return is_done;
@@ -177,18 +179,21 @@ int landlock_prepare(const struct setup *setup, struct error *err)
 	struct isolation *isolation = setup->isolation;
 	struct landlock *landlock = &isolation->landlock;
 	const long version = query_version();
-	struct ruleset_rights handled = {RIGHT_WRITE_FILE | RIGHTS_CHANGE_DIRECTORY, 0};
+	struct ruleset_rights handled = {0, 0};
 
-	if (version < VERSION_RENAME || setup->pool->failed)
-		return pool_check(setup->pool, err);
-	landlock->protects_files = version >= VERSION_TRUNCATE;
 	landlock->protects_ports = version >= VERSION_NETWORK && isolation->endpoints.count > 0;
-	handled.files |= landlock->protects_files ? RIGHT_TRUNCATE : 0;
-	landlock->rights = handled.files;
+	if (version < VERSION_RENAME || setup->pool->failed ||
+	    (isolation->has_mounts && !landlock->protects_ports))
+		return pool_check(setup->pool, err);
+	if (!isolation->has_mounts) {
+		landlock->protects_files = version >= VERSION_TRUNCATE;
+		landlock->rights = RIGHT_WRITE_FILE | RIGHTS_CHANGE_DIRECTORY |
+				   (landlock->protects_files ? RIGHT_TRUNCATE : 0);
+	}
+	handled.files = landlock->rights;
 	handled.network = landlock->protects_ports ? RIGHT_CONNECT_TCP : 0;
 	landlock->ruleset = (int)syscall(SYS_landlock_create_ruleset, &handled, sizeof(handled), 0);
-	if (landlock->ruleset >= 0 && allow_other_files(setup) &&
-	    allow_path(landlock->ruleset, handled.files, setup->request->workspace) &&
+	if (landlock->ruleset >= 0 && (isolation->has_mounts || allow_other_files(setup)) &&
 	    (!landlock->protects_ports ||
 		allow_other_ports(landlock->ruleset, &isolation->endpoints)))
 		return pool_check(setup->pool, err);

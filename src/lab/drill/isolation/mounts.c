@@ -2,6 +2,7 @@
 #include "lab/drill/isolation/private.h"
 
 #include "base/files.h"
+#include "lab/network-guard.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -201,6 +202,11 @@ bool mounts_enter(const struct setup *setup, const char *sandbox)
 	const struct isolation *isolation = setup->isolation;
 	int *originals = pool_array(setup->pool, isolation->n_named + 1, sizeof(*originals));
 
+	if (isolation->needs_user_namespace) {
+		errno = user_namespace_enter(0);
+		if (errno != 0)
+			return false;
+	}
 	if (!originals || !covers_unshare() || chdir(setup->request->workspace) != 0)
 		return false;
 	/* A mount around a path of --use-original would hide the original, so open it first. */

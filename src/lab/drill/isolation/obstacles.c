@@ -278,7 +278,7 @@ struct obstacles obstacles_find(const struct setup *setup, size_t number)
 		const bool is_denial =
 		    isolation->mount_points.count > 0
 			? strcasestr(line, "read-only file") || strcasestr(line, "resource busy")
-			: isolation->landlock.ruleset >= 0 && strcasestr(line, "permission denied");
+			: isolation->landlock.rights != 0 && strcasestr(line, "permission denied");
 		const char *explanation = NULL;
 
 		if (ftell(output) > OUTPUT_SEARCHED && ftell(output) < tail)
@@ -291,6 +291,8 @@ struct obstacles obstacles_find(const struct setup *setup, size_t number)
 			explanation = explain_cross_device_copy(setup, line);
 		else if (isolation->landlock.ruleset >= 0)
 			explanation = explain_landlock_error(setup, number, line);
+		if (!explanation && isolation->has_mounts && isolation->landlock.ruleset >= 0)
+			explanation = explain_connection(setup, line);
 		if (explanation == in_public_directory ||
 		    (is_denial && found.denials.count < DENIALS_MAX))
 			drill_names_add(

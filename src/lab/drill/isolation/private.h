@@ -33,7 +33,8 @@
  * If the first run fails because of the chosen arrangement, the drill tries another one. After a
  * failed rename, it moves TMPDIR, and then gives up the mounts. After a blocked write to a
  * directory such as /tmp, it allows such writes. Otherwise, it restores the rewritten links (see
- * fallback.c). A failure in a later run only causes a warning, because all runs must be comparable.
+ * fallback.c). With --network, an ordinary user's drill finally gives up the mounts. A failure in a
+ * later run only causes a warning, because all runs must be comparable.
  */
 #ifndef LOCALHSM_LAB_DRILL_ISOLATION_PRIVATE_H
 #define LOCALHSM_LAB_DRILL_ISOLATION_PRIVATE_H
@@ -153,6 +154,7 @@ struct isolation {
 	size_t n_links;
 	struct drill_names special;   /* The sockets and named pipes. */
 	struct drill_names mentioned; /* The paths with "../.." in the command or scripts. */
+	const char *home;             /* The directory in HOME if it is private, or NULL. */
 	const char *sudo_home;        /* The home directory of the user who ran sudo, or NULL. */
 
 	/*
@@ -175,6 +177,12 @@ struct isolation {
 	struct drill_names neighbors;
 	struct listing neighbors_before;
 	bool has_mounts, has_mounted_mirror, needs_redirection;
+	/*
+	 * True if each run must enter a user namespace to mount anything. Without --network, an
+	 * ordinary user's drill already has one. With that option, the drill itself stays outside,
+	 * where it can still see which ports belong to the user's 'localhsm serve' processes.
+	 */
+	bool needs_user_namespace;
 	const char *outer_mount; /* The mount that surrounds the working directory, or NULL. */
 	/* A clause that says why 'has_mounts' is false, for use after "because". */
 	const char *why_no_mounts;
@@ -371,7 +379,7 @@ MUST_CHECK int mirror_fill_unmounted(const struct setup *setup, struct error *er
 bool landlock_is_complete(void);
 /*
  * Creates the Landlock ruleset that restricts every run of the tested command, if the kernel
- * supports Landlock. Fails with ERR_RUN.
+ * supports Landlock. With mounts, the ruleset restricts only ports. Fails with ERR_RUN.
  */
 MUST_CHECK int landlock_prepare(const struct setup *setup, struct error *err);
 /* Closes the ruleset, if there is one, and resets the other fields. */

@@ -84,6 +84,16 @@ static bool left_key_inconsistent(const struct drill_trial *trial)
 		   targets(trial, "key-set-attribute"));
 }
 
+/* Under the guess INCONSISTENT_LABEL's alternative, no list shows such an inconsistency. */
+static bool left_name_inconsistent(const struct drill_trial *trial)
+{
+	for (size_t i = 0; i < trial->differences.count; i++) {
+		if (trial->differences.items[i].has_mixed_names)
+			return true;
+	}
+	return false;
+}
+
 static bool left_user_inconsistent(const struct drill_trial *trial)
 {
 	return is_from_cli(trial) && drill_has_inconsistency(trial, RESOURCE_USER) &&
@@ -115,6 +125,22 @@ static bool creates_key_again_in_cli(const struct drill_trial *trial)
 	       strcmp(blamed->kind, "key-set-attribute") != 0;
 }
 
+static bool deletes_hsm_early(const struct drill_trial *trial)
+{
+	return trial->early_deletion[0] != '\0';
+}
+
+static bool stays_down_without_errors(const struct drill_trial *trial)
+{
+	return trial->scenario.kind != SCENARIO_NONE && trial->lapse.n_failed == 0;
+}
+
+#define READ_THE_LOG                                                                               \
+	"Look for the cause in the service's log, because the drill saw no failed HSM call after " \
+	"the scenario's condition ended."
+#define EXIT_AT_STARTUP                                                                            \
+	"Exit if the HSM is unavailable at startup, so that a supervisor restarts the service. "   \
+	"If you can't change the code, check that a key works before you start the service."
 #define CHECK_ERROR_CODE                                                                           \
 	"Stop as soon as a response is empty or its 'error_code' field isn't 0, because a "        \
 	"pipeline can hide the exit status. If you pipe commands to an interactive session, run "  \
@@ -139,6 +165,11 @@ static bool creates_key_again_in_cli(const struct drill_trial *trial)
 #define FAILED_READ "failed-read", "The command continues after a query fails"
 #define DUPLICATE "doubled", "Retrying the command creates a duplicate resource"
 #define COVERAGE "coverage", "The command's change isn't applied to every HSM"
+#define MISSING_WAIT "missing-wait", "The command doesn't wait for an asynchronous operation"
+#define NO_RECOVERY "no-recovery", "The application doesn't recover from a temporary failure"
+#define START_IN_OUTAGE                                                                            \
+	"start-in-outage", "The service doesn't recover if it starts during an outage"
+#define REPLACE "replace", "The service doesn't recover after its HSMs are replaced"
 #define SINGLE_COPY "single-copy", "A key is left behind on one HSM"
 
 #define DELETE_IN_CLI                                                                              \
@@ -187,8 +218,12 @@ static const struct row {
 	{"guess", "The command expects a new KMS key to be usable at once",
 	    "If a request for a new key fails with NotFoundException, retry it once a second "
 	    "for ten seconds. To turn off this check, add '--lag none'."}},
+    {PROBLEM_MISSING_WAIT, deletes_hsm_early,
+	{MISSING_WAIT, "After you create an HSM, describe the cluster in a loop until that HSM is "
+		       "ACTIVE, and only then delete the old HSM. A fixed sleep isn't enough, "
+		       "because AWS's times vary. To turn off this check, add '--lag none'."}},
     {PROBLEM_MISSING_WAIT, NULL,
-	{"missing-wait", "The command doesn't wait for an asynchronous operation",
+	{MISSING_WAIT,
 	    "After each asynchronous call, describe the resource in a loop until it has its "
 	    "final state, such as ACTIVE for an HSM or READY for a backup, or until a deleted "
 	    "resource is gone. A fixed sleep isn't enough, because AWS's times vary. To turn "
@@ -201,8 +236,9 @@ static const struct row {
 	    "Treat CKR_USER_ALREADY_LOGGED_IN as a successful login, and reconnect after an "
 	    "error.",
 	    .has_library_advice = true}},
+    {PROBLEM_NO_RECOVERY, stays_down_without_errors, {NO_RECOVERY, READ_THE_LOG}},
     {PROBLEM_NO_RECOVERY, NULL,
-	{"no-recovery", "The application doesn't recover from a temporary failure",
+	{NO_RECOVERY,
 	    "After an error, find your token keys again, and create your session keys again, "
 	    "because an outage destroys them.",
 	    .has_library_advice = true}},
@@ -218,13 +254,12 @@ static const struct row {
     {PROBLEM_CLOSING_PORT, NULL,
 	{"closing-port", "The service can't bind its port after a restart",
 	    "Set SO_REUSEADDR on the listening socket."}},
-    {PROBLEM_START_IN_OUTAGE, NULL,
-	{"start-in-outage", "The service doesn't recover if it starts during an outage",
-	    "Exit if the HSM is unavailable at startup, so that a supervisor restarts the "
-	    "service. If you can't change the code, check that a key works before you start "
-	    "the service."}},
+    {PROBLEM_START_IN_OUTAGE, stays_down_without_errors,
+	{START_IN_OUTAGE, EXIT_AT_STARTUP " " READ_THE_LOG}},
+    {PROBLEM_START_IN_OUTAGE, NULL, {START_IN_OUTAGE, EXIT_AT_STARTUP}},
+    {PROBLEM_REPLACE, stays_down_without_errors, {REPLACE, READ_THE_LOG}},
     {PROBLEM_REPLACE, NULL,
-	{"replace", "The service doesn't recover after its HSMs are replaced",
+	{REPLACE,
 	    "After an error, create your session keys again, because a new HSM doesn't "
 	    "receive them.",
 	    .has_library_advice = true}},
@@ -301,6 +336,11 @@ static const struct row {
 		   "quorum values doesn't show whether the change reached every HSM. Set the value "
 		   "for the 'quorum' service last. Once that value is 2 or more, a request to set "
 		   "any value needs approval, so pass an approved token to the second request."}},
+    {PROBLEM_COVERAGE, left_name_inconsistent,
+	{COVERAGE, "Set the key's label or ID twice in every run, because a list of keys might not "
+		   "show whether the change reached every HSM. Select the key by its reference, "
+		   "because the old label or ID stops matching. Save that reference in a file "
+		   "before the first change, and use the saved value in a rerun."}},
     {PROBLEM_COVERAGE, left_key_inconsistent,
 	{COVERAGE,
 	    "After you change a key, list it with --verbose, and repeat the change if any field is "

@@ -218,14 +218,21 @@ static void put_differences(struct page *page, const struct drill_trial *trial, 
 	}
 }
 
-static void put_lag(struct page *page, const struct drill_trial *trial)
+static void put_lag(struct page *page, const struct drill *drill, const struct drill_trial *trial)
 {
-	page_say(page, "No fault was injected, but asynchronous operations took time, as they do "
-		       "on AWS. The command succeeded in the baseline, where they finish at once.");
+	page_say(page,
+	    "No fault was injected, but asynchronous operations took time, as they do on AWS.");
+	if (!drill->has_lag)
+		page_say(
+		    page, " The command succeeded in the baseline, where they finish at once.");
 	if (trial->last_asynchronous_call[0] != '\0')
 		page_say(page, " In this trial, its last asynchronous call was %s.",
 		    trial->last_asynchronous_call);
 	page_fact(page, "Lag");
+	if (trial->early_deletion[0] != '\0') {
+		page_say_visible(page, trial->early_deletion);
+		page_fact(page, "Outage");
+	}
 	for (const char *line = trial->pending; trial->verdict != DRILL_SAME && *line != '\0';) {
 		const size_t len = strcspn(line, "\n");
 
@@ -279,7 +286,7 @@ static void put_facts(
 	} else {
 		put_cause(page, trial);
 		if (trial->variant == VARIANT_LAG)
-			put_lag(page, trial);
+			put_lag(page, drill, trial);
 		put_status(page, drill, trial);
 		put_differences(page, trial, max);
 		put_impact(page, trial);

@@ -108,6 +108,7 @@ JSON_ROW(put_calls, CALL_COLUMNS, const struct scenario_facts *facts)
 	IF(trial->change, BOOL, "fault-met", trial->was_injected)                                  \
 	X(NONEMPTY, "errors", trial->lapse.errors)                                                 \
 	SCENARIO_COLUMNS(X, IF, &trial->scenario)                                                  \
+	X(NONEMPTY, "early-deletion", trial->early_deletion)                                       \
 	X(NONEMPTY, "pending", trial->pending)                                                     \
 	X(NONEMPTY, "command", trial->command)                                                     \
 	X(LIST, "runs", EACH(trial->n_runs), put_run, &trial->runs[i])                             \

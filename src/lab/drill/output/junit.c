@@ -56,6 +56,11 @@ void drill_write_junit(const struct drill_view *view, struct bytes *out)
 		bytes_append_text(&junit.message, drill->change_warnings.items[i]);
 		junit_add(&junit, JUNIT_SKIPPED);
 	}
+	for (size_t i = 0; i < drill->home_warnings.count; i++) {
+		bytes_append_text(&junit.name, "unprotected home directory");
+		bytes_append_text(&junit.message, drill->home_warnings.items[i]);
+		junit_add(&junit, JUNIT_SKIPPED);
+	}
 	drill_append_summary(view, &summary);
 	if (drill->is_interrupted) {
 		junit_add_alone(&junit, "verdict", bytes_text(&summary), JUNIT_FAILED);

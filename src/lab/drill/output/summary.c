@@ -353,8 +353,8 @@ static size_t count_trial_caveats(const struct drill *drill)
 
 size_t drill_count_caveats(const struct drill *drill)
 {
-	return drill->change_warnings.count + count_trial_caveats(drill) +
-	       (drill->uncopied.count > 0);
+	return drill->change_warnings.count + drill->home_warnings.count +
+	       count_trial_caveats(drill) + (drill->uncopied.count > 0);
 }
 
 static void append_uncopied(const struct drill *drill, struct bytes *out)
@@ -401,12 +401,15 @@ static void append_trial_caveat(const struct drill *drill, size_t index, struct 
 void drill_append_caveat(const struct drill *drill, size_t index, struct bytes *out)
 {
 	const struct drill_names *warnings = &drill->change_warnings;
-	const size_t n_leading = warnings->count > 0, n_others = count_trial_caveats(drill);
+	const size_t n_leading = warnings->count > 0, n_homes = drill->home_warnings.count;
+	const size_t n_others = n_homes + count_trial_caveats(drill);
 
 	if (index < n_leading)
 		bytes_append_text(out, warnings->items[0]);
+	else if (index < n_leading + n_homes)
+		bytes_append_text(out, drill->home_warnings.items[index - n_leading]);
 	else if (index < n_leading + n_others)
-		append_trial_caveat(drill, index - n_leading, out);
+		append_trial_caveat(drill, index - n_leading - n_homes, out);
 	else if (index < warnings->count + n_others)
 		bytes_append_text(out, warnings->items[index - n_others]);
 	else

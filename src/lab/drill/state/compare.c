@@ -19,7 +19,8 @@ static struct drill_difference *report(struct state_comparison *c, enum drill_di
 	struct drill_difference *found = POOL_ADD(c->pool, c->found.items, c->found.count);
 
 	*found = (struct drill_difference){kind, pool_text(c->pool, item->subject),
-	    pool_take(c->pool, &c->detail), item->resource, damage};
+	    pool_take(c->pool, &c->detail), item->resource, damage,
+	    .has_mixed_names = item->has_mixed_names};
 	return found;
 }
 

@@ -211,6 +211,9 @@ static void find_inconsistency(struct state_item *copies, size_t count)
 		if (strcmp(a, b) != 0) {
 			bytes_append_format(out, "%s%.*s", lead, (int)strcspn(name, "="), name);
 			lead = ", ";
+			copies->has_mixed_names |=
+			    copies->resource == RESOURCE_KEY &&
+			    (starts_with(name, "label=") || starts_with(name, "id="));
 		}
 	}
 }

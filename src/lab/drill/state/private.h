@@ -64,6 +64,7 @@ struct state_item {
 	struct bytes exact;
 	/* Describes how the HSMs disagree about the resource. It is empty if they agree. */
 	struct bytes inconsistency;
+	bool has_mixed_names; /* See struct drill_difference. */
 	/*
 	 * 'holders' is the number of HSMs that store the resource. 'hsms' is the number of HSMs in
 	 * the cluster, or 0 if the resource isn't stored on HSMs.
