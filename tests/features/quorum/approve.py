@@ -330,6 +330,21 @@ class SignTokenTest(SigningTest):
         self.assertEqual(self.signers(), ["admin", "admin2"])
         self.session.must(CREATE)
 
+    def sign_during(self, change):
+        """Signs as admin, and runs 'change' while openssl waits for the key, as it would for a passphrase."""
+        return self.estate.shell(f"""rm -f slow.key; mkfifo slow.key
+            sh {SIGN_TOKEN} slow.key token admin admin &
+            {{ {change}; cat {self.kept("admin")}; }} >slow.key
+            wait $!""", check=False)
+
+    def test_a_change_during_the_signing_is_not_overwritten(self):
+        self.begin(OFFICERS, LOGIN_ADMIN, f"{GENERATE} user")
+        self.assertEqual(self.sign_during(f"sh {SIGN_TOKEN} {self.kept('admin2')} token admin2 admin").status, 0)
+        self.session.must(CREATE)
+        self.session.must("quorum token-sign generate --token next --service user")
+        self.assertIn("changed while you were signing", self.sign_during("cp next token").stderr)
+        self.assertEqual(self.estate.read("token"), self.estate.read("next"))
+
     def test_registration_token_and_invalid_token_files(self):
         self.begin(OFFICERS, LOGIN_ADMIN, f"{GENERATE} registration")
         self.fails("omit the username", "bob.key token admin admin")
