@@ -20,6 +20,8 @@
 struct config;
 struct error;
 struct inventory;
+struct inventory_user;
+struct key_record;
 
 /* A critical finding means that a resource is already unusable or that users are locked out. */
 enum severity { SEVERITY_ADVICE, SEVERITY_WARNING, SEVERITY_CRITICAL, SEVERITIES };
@@ -85,6 +87,8 @@ struct checked_cluster {
 	 * count toward the account's HSM quotas.
 	 */
 	size_t n_added_hsms;
+	/* True for each rule that lacked some of its input, even if no omission names the rule. */
+	bool lacks_input[RULE_COUNT];
 };
 
 /*
@@ -169,6 +173,20 @@ struct check_repair {
 struct check_repairs {
 	struct check_repair *users, *keys;
 };
+
+/* Identifies the quorum of a service or of a key. Both fields are NULL if there is no quorum. */
+struct dependent_quorum {
+	const char *service;
+	const struct key_record *key;
+};
+/*
+ * Finds a quorum that can't do without 'user', who must be marked as deleted in the inventory.
+ * Other users and keys with that mark are treated as gone too.
+ */
+struct dependent_quorum check_find_dependent_quorum(
+    const struct inventory *cluster, const struct inventory_user *user);
+/* Returns true if a KMS key store logs in as this user, or if the inventory can't rule that out. */
+bool check_may_be_kms_user(const struct inventory *cluster, const char *username);
 
 /*
  * The remaining functions are the individual steps of a check, for callers that have already read a

@@ -3,6 +3,7 @@
 
 #include "base/guess.h"
 #include "base/text.h"
+#include "lab/check.h"
 #include "localhsm/api-kms.h"
 
 #include <string.h>
@@ -437,4 +438,42 @@ const struct key_record *access_dependent_key(
 		}
 	}
 	return NULL;
+}
+
+static bool remains(const struct inventory *cluster, const char *name)
+{
+	const struct inventory_user *user = inventory_user(cluster, name);
+
+	return user && !user->spread.is_deleted;
+}
+
+/* Finds a key that would have too few users for its quorum, even if all registered signing keys. */
+static const struct key_record *find_key_with_too_few_users(
+    const struct inventory *cluster, const struct inventory_user *user)
+{
+	for (size_t i = 0; i < cluster->n_keys; i++) {
+		const struct key_record *key = &cluster->keys[i];
+		const unsigned value =
+		    key->manage_quorum > key->use_quorum ? key->manage_quorum : key->use_quorum;
+		size_t count;
+
+		if (value < QUORUM_MIN || !is_user_of(key, user->name) ||
+		    check_key_spread(cluster, key)->is_deleted)
+			continue;
+		count = remains(cluster, key->owner);
+		for (size_t j = 0; j < key->n_sharees; j++)
+			count += remains(cluster, key->sharees[j]);
+		if (count < value)
+			return key;
+	}
+	return NULL;
+}
+
+struct dependent_quorum check_find_dependent_quorum(
+    const struct inventory *cluster, const struct inventory_user *user)
+{
+	const struct key_record *key = access_dependent_key(cluster, user);
+
+	return (struct dependent_quorum){access_dependent_service(cluster, user),
+	    key ? key : find_key_with_too_few_users(cluster, user)};
 }

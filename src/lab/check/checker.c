@@ -348,6 +348,7 @@ int check_apply(const struct inventory *inventory, const struct check_repairs *r
 	repair_prepare(&checker);
 	if (!checker.scratch.failed)
 		apply_rules(&checker);
+	checker_record_coverage(&checker, added);
 	checker_done(&checker);
 	return pool_check(&report->pool, err);
 }

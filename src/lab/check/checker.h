@@ -77,6 +77,7 @@ struct checker {
 	 * repair command.
 	 */
 	bool *has_finding;
+	bool has_damaged_input; /* True if a file of the inventory is damaged. */
 	/* The RSA keys sorted by modulus. Valid only if 'has_rsa_index' is set. */
 	struct rsa_key *rsa_keys;
 	size_t n_rsa_keys;
@@ -166,6 +167,8 @@ void checker_note_limit(struct checker *checker, const char *reason);
  * Otherwise, records that the current rule wasn't checked.
  */
 bool checker_require(struct checker *checker, unsigned facts);
+/* Fills in 'checked->lacks_input'. Call this after all rules have been applied. */
+void checker_record_coverage(const struct checker *checker, struct checked_cluster *checked);
 /*
  * Returns true if the key's owner and all of the given attributes are known. An attribute that is
  * reported as inconsistent between HSMs counts as known.

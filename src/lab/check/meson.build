@@ -3,6 +3,7 @@
 sources = files(
   'access.c',
   'checker.c',
+  'coverage.c',
   'estate.c',
   'lists.c',
   'output/csv.c',

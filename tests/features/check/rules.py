@@ -1166,6 +1166,19 @@ class Rules(Case):
         self.repair(self.finds("key-store-broken", "critical", says="error code is USER_LOCKED_OUT"))
         self.assertTrue(self.kms_works())
 
+    def test_key_store_broken_repair_waits_for_the_disconnection(self):
+        self.on("hsm2m")
+        self.make_key_store()
+        self.localhsm("set lag realistic")
+        for options in (), ("--lists", "lists"):
+            lock(self.estate, "kmsuser")
+            collect(self.estate)
+            finding, = self.of("locked-user", report=check(self.estate, *options))
+            self.type('aws() { localhsm "$@"; }; sleep() { localhsm clock advance --by "$1s"; }; ' + finding["command"],
+                      pin("admin", "admin"))
+            self.localhsm("clock advance --by 30m")
+            self.assertTrue(self.kms_works())
+
     def move_key_store(self, store, cluster):
         """Follows the advice for moving a key store to a cluster that was created from a backup."""
         self.localhsm(f"kms disconnect-{store}")

@@ -68,6 +68,17 @@ class VerdictTest(LabTest):
         tests, _ = self.junit(estate, "check")
         self.assertEqual(self.having(tests, "failure"), {"verdict"})
 
+    def test_check_skips_only_the_rules_that_lack_their_input(self):
+        estate = self.lab.estate("hsm2m")
+        self.assertEqual(self.having(self.junit(estate, "check")[0], "skipped"), set())
+        rules = {"one-zone", "admins-locked", "duplicate-label"}
+        estate.shell("mkdir saved; localhsm cloudhsmv2 describe-clusters >saved/clusters.json")
+        tests, _ = self.junit(estate, "check", "--inventory", "saved")
+        self.assertEqual(self.having(tests, "skipped") & rules, {"admins-locked", "duplicate-label"})
+        estate.shell("cloudhsm-cli user list >saved/users.json")
+        tests, _ = self.junit(estate, "check", "--inventory", "saved")
+        self.assertEqual(self.having(tests, "skipped") & rules, {"duplicate-label"})
+
     def test_check_names_a_cluster_in_the_same_way_in_every_temporary_estate(self):
         estate = self.lab.estate("hsm2m")
         result = estate.run("localhsm", "run", "--fresh", "--", "sh", "-c",

@@ -103,28 +103,28 @@ static bool fails(const struct check_result *result, const char *cluster_id, con
  * output, but don't make it fail.
  */
 static void add_rule(struct junit *junit, const struct check_result *result, const char *cluster_id,
-    const struct rule *rule)
+    const struct rule *rule, bool lacks_input)
 {
 	const size_t found = append_rows(junit, result, CHECK_FOUND, cluster_id, rule->name);
 	const size_t ignored = append_rows(junit, result, CHECK_IGNORED, cluster_id, rule->name);
 	const size_t omitted = append_rows(junit, result, CHECK_OMITTED, cluster_id, rule->name) +
 			       append_rows(junit, result, CHECK_OMITTED, "", rule->name);
 	const size_t limits = append_rows(junit, result, CHECK_LIMITS, cluster_id, rule->name);
+	const bool is_incomplete = lacks_input || omitted + limits > 0;
 
 	bytes_append_text(&junit->name, rule->name);
 	if (found > 0)
 		bytes_append_format(
 		    &junit->message, "%s (%zu %s)", rule->title, COUNTED(found, "finding"));
-	else if (omitted + limits > 0)
+	else if (is_incomplete)
 		bytes_append_text(&junit->message, "This rule could not be checked completely");
 	else if (ignored > 0)
 		bytes_append_format(&junit->message, "%zu %s ignored", COUNTED(ignored, "finding"));
 	if (fails(result, cluster_id, rule->name))
 		junit_add(junit, JUNIT_FAILED);
 	else
-		junit_add(junit, omitted + limits > 0 || (ignored > 0 && found == 0)
-				     ? JUNIT_SKIPPED
-				     : JUNIT_PASSED);
+		junit_add(junit,
+		    is_incomplete || (ignored > 0 && found == 0) ? JUNIT_SKIPPED : JUNIT_PASSED);
 }
 
 /*
@@ -166,7 +166,7 @@ static void add_deleted_clusters(
 		(void)snprintf(
 		    position.text, sizeof(position.text), "deleted cluster %zu", ++number);
 		junit_suite(junit, is_temporary ? position.text : finding->cluster_id);
-		add_rule(junit, result, finding->cluster_id, &check_rules[finding->rule]);
+		add_rule(junit, result, finding->cluster_id, &check_rules[finding->rule], false);
 	}
 }
 
@@ -181,7 +181,8 @@ void check_write_junit(
 
 		junit_suite(&junit, name_cluster(&result->report, cluster_id, is_temporary).text);
 		for (size_t rule = 0; rule < RULE_COUNT; rule++)
-			add_rule(&junit, result, cluster_id, &check_rules[rule]);
+			add_rule(&junit, result, cluster_id, &check_rules[rule],
+			    result->report.clusters[i].lacks_input[rule]);
 	}
 	add_deleted_clusters(&junit, result, is_temporary);
 	junit_suite(&junit, "not-checked");

@@ -15,12 +15,35 @@
 #define PASSWORD " \"$password\""
 
 #define BY_HAND                                                                                    \
-	"Then disconnect the key store, and set a new password for kmsuser on all HSMs. Finally, " \
-	"pass the new password to 'kms update-custom-key-store', and reconnect the key store."
+	"Then disconnect the key store, wait until it is DISCONNECTED, and set a new password "    \
+	"for kmsuser on all HSMs. Finally, pass the new password to 'kms "                         \
+	"update-custom-key-store', and reconnect the key store."
 
 bool check_is_kms_user(const struct inventory *cluster, const char *username)
 {
 	return cluster->n_key_stores > 0 && strcmp(username, KMS_USER) == 0;
+}
+
+bool check_may_be_kms_user(const struct inventory *cluster, const char *username)
+{
+	return strcmp(username, KMS_USER) == 0 &&
+	       (cluster->n_key_stores > 0 || !inventory_shows(cluster, SHOWN_KEY_STORES));
+}
+
+void repair_disconnect_key_store(struct checker *checker)
+{
+	const char *id = checker->cluster->key_stores->id;
+
+	step_api(checker, "kms", "disconnect-custom-key-store", "--custom-key-store-id", id);
+	if (checker->cluster->has_lag)
+		step_localhsm(checker, "clock", "advance", "--by", "5m");
+	if (!checker->cluster->is_from_lists)
+		return;
+	steps_add(&checker->command, "while", "aws", "kms", "describe-custom-key-stores",
+	    "--custom-key-store-id", id, "--query", "CustomKeyStores[0].ConnectionState",
+	    "--output", "text");
+	repair_add_region_option(checker);
+	bytes_append_text(&checker->command, " | grep -qv DISCONNECTED; do sleep 10; done");
 }
 
 static bool is_disconnected(const struct checker *checker)
@@ -55,8 +78,7 @@ static void write_steps(struct checker *checker, const struct inventory_user *us
 	if (!user || user->spread.missing_on != 0)
 		step_password(checker, "create");
 	if (!is_disconnected(checker))
-		step_api(checker, "kms", "disconnect-custom-key-store", "--custom-key-store-id",
-		    store->id);
+		repair_disconnect_key_store(checker);
 	step_password(checker, "change-password");
 	step_api(checker, "kms", "update-custom-key-store", "--custom-key-store-id", store->id);
 	quoted_append_words(&checker->command, "--key-store-password");
@@ -120,9 +142,8 @@ void repair_kms_login(struct checker *checker, bool connects)
 		    "password to 'kms update-custom-key-store', and reconnect the key store. The "
 		    "keys in the key store are unavailable during the repair.");
 	if (checker->cluster->is_from_lists)
-		advise(checker, " If a step fails because the key store is still disconnecting, "
-				"wait until it is disconnected. Then collect a new inventory, and "
-				"run 'localhsm check' again to get the remaining steps.");
+		advise(checker, " If a step fails, collect a new inventory, and run 'localhsm "
+				"check' again to get the remaining steps.");
 	if (repair_run_as_admin(checker, QUORUM_USER))
 		write_steps(checker, user, connects);
 }

@@ -137,6 +137,11 @@ void repair_by_replacement(struct checker *checker);
  */
 bool check_is_kms_user(const struct inventory *cluster, const char *username);
 /*
+ * Adds steps that disconnect the key store and wait until it is DISCONNECTED. Until then, KMS
+ * refuses to update or connect the key store.
+ */
+void repair_disconnect_key_store(struct checker *checker);
+/*
  * Adds a repair command that resets the password for kmsuser and gives the new password to KMS. If
  * the key store is currently disconnected, the command connects it only if 'connects' is true.
  */

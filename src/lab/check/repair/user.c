@@ -1,8 +1,6 @@
 /* Builds the command that repairs a user account that is locked or that differs between HSMs. */
 #include "lab/check/repair/repair.h"
 
-#include "localhsm/api-kms.h"
-
 #include <assert.h>
 #include <string.h>
 
@@ -321,7 +319,7 @@ static void write_repair(struct checker *checker, const struct inventory_user *u
 		repair_by_helper(checker, user);
 	else if (check_is_kms_user(cluster, user->name))
 		repair_kms_login(checker, false);
-	else if (strcmp(user->name, KMS_USER) == 0 && !inventory_shows(cluster, SHOWN_KEY_STORES))
+	else if (check_may_be_kms_user(cluster, user->name))
 		advise(checker, "No repair command is shown, because a KMS key store might depend "
 				"on this user's password. First add the output of 'aws kms "
 				"describe-custom-key-stores' to the inventory.");

@@ -84,8 +84,7 @@ static void connect_store(struct checker *checker, const struct listed_key_store
 		return;
 	}
 	if (strcmp(store->state, "FAILED") == 0)
-		step_api(checker, "kms", "disconnect-custom-key-store", "--custom-key-store-id",
-		    store->id);
+		repair_disconnect_key_store(checker);
 	step_api(checker, "kms", "connect-custom-key-store", "--custom-key-store-id", store->id);
 }
 

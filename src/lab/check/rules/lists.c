@@ -29,6 +29,7 @@ static bool is_gap(
  */
 static void finish_damage_finding(struct checker *checker)
 {
+	checker->has_damaged_input = true;
 	advise(checker, "Fix the cause of the error, and then collect the inventory again.");
 	check_omit(checker->report, RULE_COUNT, checker->cluster->cluster_id, false,
 	    "Part of the inventory couldn't be used. %s", bytes_text(&checker->message));
