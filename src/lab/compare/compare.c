@@ -292,6 +292,8 @@ static int compare_all(struct compare *compare, struct error *err)
 		    sizeof(compare->sides[i].quorum));
 	compare_count_missing_users(compare);
 	rc = compare_open_keys(compare, err);
+	if (rc == 0)
+		rc = compare_read_deletions(compare, err);
 	/* Each twin hashes its own passwords, and a clone of it has those. */
 	compare->has_passwords =
 	    compare->clones && !(compare->by_lists && compare->facts[SIDE_SOURCE].count > 1);
@@ -307,7 +309,7 @@ static int compare_all(struct compare *compare, struct error *err)
 	if (rc == 0)
 		rc = compare_users(compare, true, err);
 	if (rc == 0)
-		rc = compare_mtls(compare, err);
+		compare_mtls(compare);
 	compare_quorum_values(compare, true);
 	for (enum quorum_service i = 0; i < QUORUM_VALUES; i++)
 		compare_quorum_per_hsm(compare, i);
@@ -342,6 +344,9 @@ int compare_clusters(struct estate *estate, const struct compare_request *reques
 	if (rc == 0)
 		rc = inventory_open_active(&compare.pool, estate, request->destination_id,
 		    "compared", false, &compare.sides[SIDE_DESTINATION].cluster, err);
+	for (enum side i = SIDE_SOURCE; rc == 0 && i < SIDES; i++)
+		rc = inventory_read_settings(
+		    &compare.sides[i].cluster, i == SIDE_SOURCE ? source_estate : estate, NULL, err);
 	if (rc == 0)
 		rc = compare_all(&compare, err);
 	for (enum side i = SIDE_SOURCE; i < SIDES; i++)

@@ -270,9 +270,12 @@ static int report_coverage(const struct merged_pair *pair, const char *name, enu
 {
 	struct error refusal = ERROR_INIT;
 	struct difference difference = coverage_difference(pair, name, other, side);
+	const char *deletion = compare_find_key_deletion(pair);
 	int rc = 0;
 
-	if (pair->merged[side]->differs)
+	if (deletion)
+		error_raisef(&refusal, ERR_LAB, "%s", deletion);
+	else if (pair->merged[side]->differs)
 		error_raisef(&refusal, ERR_LAB,
 		    "The %s cluster's HSMs have different attributes or sharing settings for this "
 		    "key. While every HSM is available, repeat the 'key set-attribute', 'key "
@@ -332,12 +335,18 @@ static void explain_no_replacement(const struct merged_pair *pair, struct key_ex
 static int check_replacement(const struct merged_pair *pair, const struct key_object *source,
     struct key_exchange *exchange, struct error *err)
 {
+	const char *deletion = compare_find_key_deletion(pair);
 	int rc = 0;
 
 	exchange->is_due = pair->merged[SIDE_DESTINATION]->differs;
 	exchange->is_held = exchange->is_due || pair->merged[SIDE_SOURCE]->differs;
 	if (pair->compare->is_apart)
 		return 0;
+	if (deletion) {
+		exchange->is_held = true;
+		error_raisef(&exchange->refusal, ERR_LAB, "%s", deletion);
+		return 0;
+	}
 	if (exchange->doubt.reason || exchange->doubt.is_partial) {
 		exchange->is_held = true;
 		error_raisef(&exchange->refusal, ERR_LAB,

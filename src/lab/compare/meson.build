@@ -4,6 +4,7 @@ sources = files(
   'ask.c',
   'compare.c',
   'fix.c',
+  'guards.c',
   'json.c',
   'key.c',
   'key-pair.c',

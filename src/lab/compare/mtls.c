@@ -56,14 +56,11 @@ static void compare_anchor(struct compare *compare, const struct inventory_ancho
  * Compares the mutual TLS trust anchors of the two clusters, visiting each certificate once. If
  * both clusters have a certificate, the source's certificate reference identifies it.
  */
-static int compare_anchors(struct compare *compare, struct error *err)
+static void compare_anchors(struct compare *compare)
 {
 	const struct inventory *source = &compare->sides[SIDE_SOURCE].cluster;
-	int rc = 0;
 
-	for (enum side side = SIDE_SOURCE; rc == 0 && side < SIDES; side++)
-		rc = inventory_read_anchors(&compare->sides[side].cluster, err);
-	for (enum side side = SIDE_SOURCE; rc == 0 && side < SIDES; side++) {
+	for (enum side side = SIDE_SOURCE; side < SIDES; side++) {
 		const struct inventory *cluster = &compare->sides[side].cluster;
 
 		for (size_t i = 0; i < cluster->n_anchors; i++) {
@@ -75,7 +72,6 @@ static int compare_anchors(struct compare *compare, struct error *err)
 				compare_anchor(compare, anchor);
 		}
 	}
-	return rc;
 }
 
 static void compare_enforcement(struct compare *compare)
@@ -104,11 +100,9 @@ static void compare_enforcement(struct compare *compare)
 		compare_add(compare, &difference);
 }
 
-int compare_mtls(struct compare *compare, struct error *err)
+void compare_mtls(struct compare *compare)
 {
-	const int rc = compare_knows(compare, SHOWN_ANCHORS) ? compare_anchors(compare, err) : 0;
-
-	if (rc == 0)
-		compare_enforcement(compare);
-	return rc;
+	if (compare_knows(compare, SHOWN_ANCHORS))
+		compare_anchors(compare);
+	compare_enforcement(compare);
 }

@@ -216,7 +216,7 @@ void compare_check_twin_deletion(
     const struct compare *compare, const struct key_record *key, struct error *refusal);
 
 /* Compares the trust anchors and the mutual TLS enforcement level. */
-MUST_CHECK int compare_mtls(struct compare *compare, struct error *err);
+void compare_mtls(struct compare *compare);
 
 /* Sets 'missing_users' to the number of source users that the destination doesn't have. */
 void compare_count_missing_users(struct compare *compare);
@@ -264,6 +264,18 @@ struct user_step {
 	struct error refusal; /* Provides the storage that 'reason' may point to. */
 };
 MUST_CHECK int compare_find_step(struct user_pair *pair, struct user_step *step, struct error *err);
+
+/* Finds the deletions that some HSMs missed. Call this before you compare users or keys. */
+MUST_CHECK int compare_read_deletions(struct compare *compare, struct error *err);
+/*
+ * If an HSM of either cluster missed the deletion of the user or key, these functions return a
+ * message that refers to 'localhsm check'. Otherwise, they return NULL.
+ */
+const char *compare_find_user_deletion(const struct user_pair *pair);
+const char *compare_find_key_deletion(const struct merged_pair *pair);
+/* Replaces the step's command with a reason if it would break a quorum or a KMS key store. */
+MUST_CHECK int compare_guard_step(
+    const struct user_pair *pair, struct user_step *step, struct error *err);
 
 /* All the commands to suggest for one user. The pointers are owned by the comparison's pool. */
 struct user_repair {

@@ -129,9 +129,18 @@ int compare_find_repair(struct user_pair *pair, struct user_repair *repair, stru
 	struct merged_user users[SIDES] = {{.other_role = ROLE_NONE}, {.other_role = ROLE_NONE}};
 	struct user_pair future = *pair;
 	struct bytes text = BYTES_INIT;
-	int rc = compare_find_step(pair, &repair->first, err);
-	struct user_step step = repair->first;
+	/* If only the destination has the user, the suggested command finishes the deletion. */
+	const char *deletion = pair->merged[SIDE_SOURCE] ? compare_find_user_deletion(pair) : NULL;
+	struct user_step step;
+	int rc;
 
+	if (deletion) {
+		repair->first =
+		    (struct user_step){.fix = FIX_NONE, .has_more = true, .reason = deletion};
+		return 0;
+	}
+	rc = compare_find_step(pair, &repair->first, err);
+	step = repair->first;
 	if (rc != 0 || step.fix == FIX_NONE)
 		return rc;
 	for (enum side side = SIDE_SOURCE; side < SIDES; side++) {

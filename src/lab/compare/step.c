@@ -338,7 +338,7 @@ int compare_find_step(struct user_pair *pair, struct user_step *step, struct err
 	    .refusal = ERROR_INIT};
 	if (!a) {
 		step_to_surplus(pair, step);
-		return 0;
+		return compare_guard_step(pair, step, err);
 	}
 	rc = ask_copies(pair, err);
 	if (rc == 0)
@@ -353,5 +353,5 @@ int compare_find_step(struct user_pair *pair, struct user_step *step, struct err
 		step_to_role(pair, has_keys, step);
 	else
 		step_to_other(pair, has_keys, step);
-	return 0;
+	return compare_guard_step(pair, step, err);
 }

@@ -147,8 +147,64 @@ class FixingTest(LabTest):
         kinds = {each["kind"] for each in self.compare()["differences"]}
         self.assertGreaterEqual(kinds, {"quorum-value", "user-coverage", "user", "role", "locked", "password", "quorum",
                                         "key", "attribute", "sharee"})
+        self.assertEqual({each["name"] for each in self.fix()["differences"] if each["kind"] == "user-coverage"},
+                         {"hal", "jon"})
+        self.follow_check("inconsistent-user")
         left = self.fix()
         self.assertTrue(left["equal"], left)
+
+    def follow_check(self, rule):
+        """Runs the 'localhsm check' commands that the comparison refers to, and then their repairs for one rule."""
+        for command in set(re.findall("'(localhsm check .*?)'", json.dumps(self.compare()))):
+            for finding in self.estate.shell(command, check=False).data["findings"]:
+                if finding["rule"] == rule:
+                    self.estate.run("bash", "-c", finding["command"], env=lab.ADMIN, check=True)
+
+    def commands(self, *options):
+        found = self.estate.lab_command("compare", self.source, self.destination, *options).data["differences"]
+        return [each["command"] for each in found if "command" in each]
+
+    def test_key_whose_deletion_an_hsm_missed_is_not_restored(self):
+        self.estate.lab_command("cloudhsmv2", "create-hsm", "--cluster-id", self.source, "--availability-zone",
+                                "us-east-1a")
+        self.must(self.source, "alice")  # The client learns of the third HSM.
+        with self.lost(self.source):
+            self.must(self.source, "alice", "key delete --filter attr.label=dash")
+        difference, = self.compare()["differences"]
+        self.assertNotIn("command", difference)
+        self.assertIn(f"finish the deletion, run 'localhsm check --cluster-id {self.source}'", difference["reason"])
+
+    def test_approvers_are_removed_only_while_a_remaining_key_has_enough(self):
+        self.must(self.destination, "admin", self.make("max"), self.make("ned"),
+                  self.change("alice").replace(OTHER_PASSWORD, PASSWORD))
+        for name in "alice", "max", "ned":
+            self.register_as(self.destination, name, "crypto-user", "officer1")
+        self.must(self.destination, "alice", f"{GENERATE} root --share-crypto-users max ned "
+                                             "--manage-key-quorum-value 2 --use-key-quorum-value 2")
+        deregistration, = self.commands()
+        self.assertRegex(deregistration, "alice .*--deregister-quorum")
+        self.assertEqual(sum(line.startswith("user delete") for line in self.commands("--delete")), 2)
+
+    def test_admin_is_deleted_only_if_the_quorum_can_still_be_met(self):
+        self.must(self.source, "admin", "user delete --username officer2 --role admin")
+        set_value = "quorum token-sign set-quorum-value --service cluster --value 2"
+        self.must(self.destination, "admin", set_value)
+        self.assertEqual([line.split()[0] for line in self.commands()], ["quorum", "user"])
+        self.register_as(self.source, "admin", "admin", "alice")
+        self.must(self.source, "admin", set_value)
+        self.assertEqual(self.commands(), [])
+
+    def test_locked_kmsuser_of_a_key_store_is_left_to_check(self):
+        self.must(self.source, "admin", self.make("kmsuser"))
+        self.fix()
+        self.estate.shell(f"""localhsm kms create-custom-key-store --custom-key-store-name store \\
+            --cloud-hsm-cluster-id {self.source} --key-store-password {PASSWORD} \\
+            --trust-anchor-certificate file://$LOCALHSM_CLIENT/etc/customerCA.crt""")
+        self.estate.session(*[login("kmsuser").replace(PASSWORD, OTHER_PASSWORD)] * 12,
+                            words=["--cluster-id", self.source])
+        self.assertEqual(self.commands(), [])
+        self.follow_check("locked-user")
+        self.assertEqual([each["kind"] for each in self.compare()["differences"]], ["password"])
 
     def test_one_comparison_gives_every_command_of_a_repair(self):
         """Users and a key must be deleted and replicated, and other keys depend on one of those users."""
