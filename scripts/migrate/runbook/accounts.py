@@ -46,6 +46,7 @@ class Account:
         self._passwords = passwords
         self._tools = tools
         self._login: Login | None = None
+        self._is_cut_off = False  # True if a login with a working password failed during a long outage.
 
     @property
     def user(self) -> User:
@@ -167,6 +168,11 @@ class Account:
             self.can_log_in = False
             self.attempt_login()
 
+    def resume_after_outage(self) -> None:
+        """Allows logins again if only an outage has blocked them. Call this once the cluster responds."""
+        if self._is_cut_off:
+            self.can_log_in, self.was_rejected, self._is_cut_off = True, False, False
+
     def forget_rejection(self) -> None:
         self._tools.rejected.forget(self.cluster.id, self.name)
 
@@ -232,6 +238,7 @@ class Account:
         except Failure:
             if self.can_log_in and self._outage_ends():
                 return
+            self._is_cut_off = self.can_log_in
             advice = ("The cluster isn't responding, so the login may have failed because of an outage rather than a "
                       "wrong password.")
         else:

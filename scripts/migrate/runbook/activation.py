@@ -28,6 +28,8 @@ from .waiting import Waiter
 ACTIVATION_COMMANDS = ["cloudhsmv2 initialize-cluster --cluster-id ID --signed-cert PEM --trust-anchor PEM"]
 VALID_DAYS = "3652"
 FIRST_ADMIN = "admin"  # The name of the user that activates every cluster.
+PASSWORD_OWNER = "activated-as"  # A saved record of the name of the admin whose password activated the cluster.
+UNACTIVATED_STATES = ("", "CREATE_IN_PROGRESS", "UNINITIALIZED", "INITIALIZE_IN_PROGRESS", "INITIALIZED")
 
 
 def is_complete_pem(path: Path) -> bool:
@@ -190,29 +192,69 @@ def initialize(cluster: Cluster, authority: CertificateAuthority, aws: Aws, wait
                    lambda: cluster.is_idle() and cluster.description.state == "INITIALIZED")
 
 
-def choose_first_password(source: Cluster, cluster: Cluster, users: Users, report: Report) -> None:
-    """Uses the password of one of the source's admins if the credentials have none for the first admin."""
+def is_activated(cluster: Cluster) -> bool:
+    """AWS reports the state ACTIVE only some time after the activation."""
+    return cluster.description.state not in UNACTIVATED_STATES or cluster.user(FIRST_ADMIN).role == ADMIN
+
+
+def find_password_owner(cluster: Cluster, users: Users) -> str:
+    """Returns the name of the admin whose password activated the cluster, or "" if that is unknown."""
+    recorded = users.progress.read(PASSWORD_OWNER)
+    if recorded:
+        return recorded
+    # Earlier releases saved no record, but the summary in the log mentions a borrowed password.
+    for path in sorted(users.plan.path.parent.glob("re*-*Z*.log"), reverse=True):
+        changes, _, summary = read_possibly_truncated(path).partition("Z Log: ")
+        if re.search(f"cluster activate .*{cluster.id}", changes):
+            borrowed = re.search(r"has the same password as (?:the admin user )?(\w+)", summary)
+            return borrowed[1] if borrowed else FIRST_ADMIN if summary else ""
+    return ""
+
+
+def borrow_password(source: Cluster, cluster: Cluster, users: Users, report: Report) -> str:
+    """Uses another admin's password for the first admin, and returns that admin's name, or "" if there is none.
+
+    Once the cluster is activated, a wrong password counts toward a lockout, so only the admin whose password
+    activated it qualifies. A killed run of an earlier release didn't name that admin, but chose as a first run does.
+    """
+    if cluster.configuration():
+        with contextlib.suppress(Failure):
+            cluster.list_users()
     admin = source.find_admin()
-    if (FIRST_ADMIN, ADMIN) not in cluster.passwords and admin:
-        cluster.passwords[FIRST_ADMIN, ADMIN] = cluster.passwords[admin.name, ADMIN]
-        report.note(f"The user {FIRST_ADMIN} on the new cluster has the same password as the admin user {admin.name}.")
+    recorded = find_password_owner(cluster, users) if is_activated(cluster) else ""
+    owner = recorded or (admin.name if admin else "")
+    if (owner, ADMIN) not in cluster.passwords:
+        return ""
+    cluster.passwords[FIRST_ADMIN, ADMIN] = cluster.passwords[owner, ADMIN]
+    if recorded or not is_activated(cluster):
+        report.note(f"The user {FIRST_ADMIN} on the new cluster has the same password as the admin user {owner}.")
+    return owner
+
+
+def choose_first_password(source: Cluster, cluster: Cluster, users: Users, report: Report) -> str:
+    """Returns the name of the admin whose password the run uses for the first admin, or "" if there is none."""
+    has_own = (FIRST_ADMIN, ADMIN) in cluster.passwords
+    owner = FIRST_ADMIN if has_own else borrow_password(source, cluster, users, report)
     try:
-        users.check_new_password(FIRST_ADMIN, ADMIN)
+        if owner or not is_activated(cluster):
+            users.check_new_password(FIRST_ADMIN, ADMIN)
     except Failure as failure:
         report.finding(Level.STOP, f"The new cluster can't be activated. {failure}")
+    return owner
 
 
-def activate(cluster: Cluster, users: Users, waiter: Waiter) -> None:
+def activate(cluster: Cluster, password_owner: str, users: Users, waiter: Waiter) -> None:
     def is_unactivated() -> bool:
         cluster.list_users()
         return cluster.user(FIRST_ADMIN).role != ADMIN
 
     if cluster.description.state == "ACTIVE":
         return
-    if cluster.user(FIRST_ADMIN).role != ADMIN:
+    if not is_activated(cluster):
+        only_if = Precondition(CLUSTER, f"Cluster {cluster.id} has no admin.", is_unactivated,
+                               lambda: users.progress.save(PASSWORD_OWNER, password_owner))
         try:
-            users.run_with_new_password(None, ["cluster", "activate"], cluster.passwords[FIRST_ADMIN, ADMIN],
-                                        Precondition(CLUSTER, f"Cluster {cluster.id} has no admin.", is_unactivated))
+            users.run_with_new_password(None, ["cluster", "activate"], cluster.passwords[FIRST_ADMIN, ADMIN], only_if)
         except Failure as failure:
             with contextlib.suppress(Failure):
                 cluster.list_users()  # The command may have worked anyway.

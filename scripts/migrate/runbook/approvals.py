@@ -1,9 +1,14 @@
-"""Obtains quorum approvals, from the keys in --signing-keys or from people who sign the token in DIR/approval."""
+"""Obtains quorum approvals, from the keys in --signing-keys or from people who sign the token in DIR/approval.
+
+The printed command uses file names that contain the request's ID, so a late approver can't sign the next request by
+mistake. Scripts can use the fixed names token.bin and USERNAME.sig, which always belong to the current request.
+"""
 
 from __future__ import annotations
 
 import base64
 import contextlib
+import re
 import time
 from pathlib import Path
 from typing import Sequence
@@ -22,6 +27,11 @@ from .values import Json
 
 TOKEN_LIFETIME = 600  # Seconds.
 SIGNATURE_BYTES = 256  # A shorter file is an RSA-2048 signature that is still being written.
+REQUEST_SUFFIX = re.compile(r"-[0-9a-f]{16}(?=\.(bin|sig)$)")
+
+
+def request_id(token: bytes) -> str:
+    return token.hex()[:16]
 
 
 def registered_approvers(candidates: Sequence[Account], required: int) -> list[Account]:
@@ -74,9 +84,12 @@ class Approvals:
                 "accept it as approval for a different command."])
             directory = self._publish(token_file, token, request)
             self._sign_with_own_keys(directory, approvers, required, token)
-            signatures = self._await_signatures(directory, approvers, required, request, deadline)
+            signatures = self._await_signatures(directory, approvers, required, token, request, deadline)
             if len(signatures) >= required:
-                break
+                if self._client.is_logged_in([requester.require_login()]):
+                    break
+                self._report.say(f"The session of user {requester.name} has lost its login, and the token was valid "
+                                 "only for that login.")
             self._client.close_sessions()  # Logging out discards the unused token.
             if time.monotonic() >= deadline:
                 self._seconds = 0  # Nobody is responding, so don't wait for later approvals.
@@ -96,6 +109,7 @@ class Approvals:
             (directory / OWNERSHIP_MARK).touch()
             (directory / "token.json").write_bytes(token_file.read_bytes())
             (directory / "request.txt").write_text(f"{request}\n")
+            (directory / f"token-{request_id(token)}.bin").write_bytes(token)
             (directory / "token.bin").write_bytes(token)
         except OSError as error:
             raise Failure(f"Can't write the approval request to {directory}: {error.strerror}.") from None
@@ -111,23 +125,27 @@ class Approvals:
             (directory / f"{name}.sig").write_bytes(self._signer.sign(key, token))
 
     @staticmethod
-    def _read_signatures(directory: Path, approvers: Sequence[Account]) -> list[dict[str, str]]:
+    def _read_signatures(directory: Path, approvers: Sequence[Account], token: bytes) -> list[dict[str, str]]:
         signatures = []
         for approver in approvers:
-            with contextlib.suppress(OSError):
-                signature = (directory / f"{approver.name}.sig").read_bytes()
+            for name in f"{approver.name}-{request_id(token)}.sig", f"{approver.name}.sig":
+                try:
+                    signature = (directory / name).read_bytes()
+                except OSError:
+                    continue
                 if b"PRIVATE KEY" in signature:
-                    raise Failure(f"The file {approver.name}.sig contains a private key instead of a signature, so the "
-                                  "runbook didn't send it. Sign the token with the command that the runbook prints.")
+                    raise Failure(f"The file {name} contains a private key instead of a signature, so the runbook "
+                                  "didn't send it. Sign the token with the command that the runbook prints.")
                 if len(signature) >= SIGNATURE_BYTES:
                     signatures.append({"username": approver.name, "role": approver.user.role,
                                        "signature": base64.b64encode(signature).decode()})
+                    break
         return signatures
 
-    def _await_signatures(self, directory: Path, approvers: Sequence[Account], required: int, request: str,
-                          deadline: float) -> list[dict[str, str]]:
+    def _await_signatures(self, directory: Path, approvers: Sequence[Account], required: int, token: bytes,
+                          request: str, deadline: float) -> list[dict[str, str]]:
         """Waits until there are enough signatures, the token expires, or the deadline passes."""
-        signatures = self._read_signatures(directory, approvers)
+        signatures = self._read_signatures(directory, approvers, token)
         deadline = min(deadline, time.monotonic() + TOKEN_LIFETIME)
         if len(signatures) < required and time.monotonic() < deadline:
             self._report.say(
@@ -136,18 +154,23 @@ class Approvals:
                 f"{listing(approver.name for approver in approvers)}. The runbook will wait up to "
                 f"{plural(round(deadline - time.monotonic()), 'second')} for the signatures. To sign the token, run:\n"
                 "  openssl pkeyutl -sign -inkey PRIVATE_KEY -pkeyopt digest:sha256 -in "
-                f"{shell_word(str(directory / 'token.bin'))} -out {shell_word(str(directory))}/USERNAME.sig")
+                f"{shell_word(str(directory))}/token-{request_id(token)}.bin -out "
+                f"{shell_word(str(directory))}/USERNAME-{request_id(token)}.sig\n"
+                "That command signs only this request. It fails if the runbook has moved on to another request.")
         while len(signatures) < required and time.monotonic() < deadline:
             sleep(1)
-            signatures = self._read_signatures(directory, approvers)
+            signatures = self._read_signatures(directory, approvers, token)
         return signatures
 
     def remove_files(self) -> None:
         """Removes the request and its signatures, but not other files that approvers have put in the directory."""
         if not self._directory or not (self._directory / OWNERSHIP_MARK).is_file():
             return
-        for name in ["request.txt", "token.json", "token.bin", *self._signature_names]:
-            remove(self._directory / name)
+        # The token is removed first, so that no script signs it again after its signature has been removed.
+        for names in {"request.txt", "token.json", "token.bin"}, self._signature_names:
+            for path in self._directory.iterdir():
+                if REQUEST_SUFFIX.sub("", path.name) in names:
+                    remove(path)
         if [path.name for path in self._directory.iterdir()] == [OWNERSHIP_MARK]:
             remove(self._directory / OWNERSHIP_MARK)
             self._directory.rmdir()

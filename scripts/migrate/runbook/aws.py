@@ -6,9 +6,11 @@ import contextlib
 import json
 import re
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Mapping, Sequence
 
 from .errors import Failure
+from .files import make_directory, write_durably
 from .gate import READ_ONLY_AWS, Gate, Precondition, require_read_only
 from .host import Host, Outcome
 from .text import printable
@@ -61,6 +63,7 @@ class Description:
     network_type: str = ""
     rollback_deadline: str = ""  # As aws prints it: an ISO 8601 time, or seconds since the epoch.
     security_group: str = ""
+    source_backup: str = ""
     zones: tuple[str, ...] = ()
     subnets: tuple[str, ...] = ()
     hsms: tuple[Hsm, ...] = ()
@@ -100,6 +103,7 @@ def read_description(cluster: Json) -> Description:
         network_type=cluster["NetworkType"].text_or(""),
         rollback_deadline=str(cluster["HsmTypeRollbackExpiration"].scalar() or ""),
         security_group=cluster["SecurityGroup"].text_or(""),
+        source_backup=printable(cluster["SourceBackupId"].text_or("")),
         zones=tuple(sorted(subnets)),
         subnets=tuple(map(str, subnets.values())),
         hsms=tuple(hsm for hsm in hsms if hsm.state != "DELETED"),
@@ -108,11 +112,19 @@ def read_description(cluster: Json) -> Description:
         tags=read_tags(cluster))
 
 
+def save_api_model(models: Path) -> None:
+    """Writes the additions for an old AWS CLI, which reads them if AWS_DATA_PATH names the directory."""
+    directory = models / "cloudhsmv2" / "2017-04-28"
+    make_directory(directory)
+    write_durably(directory / "service-2.sdk-extras.json", json.dumps(API_MODEL_ADDITIONS))
+
+
 class Aws:
     """In each method, "words" are the arguments after "aws": the service, the operation, and its options."""
 
     def __init__(self, host: Host, gate: Gate, endpoint: str | None) -> None:
         self.endpoint_options = ["--endpoint-url", endpoint] if endpoint else []
+        self.has_old_api_model = False
         self._host = host
         self._gate = gate
 
@@ -169,8 +181,7 @@ class Aws:
             if '"HsmType"' in self.parse_only(region, "cloudhsmv2", "modify-cluster"):
                 return
         models = self._host.scratch / "models"
-        directory = models / "cloudhsmv2" / "2017-04-28"
-        directory.mkdir(parents=True)
-        (directory / "service-2.sdk-extras.json").write_text(json.dumps(API_MODEL_ADDITIONS))
+        save_api_model(models)
+        self.has_old_api_model = True
         existing = self._host.environment.get("AWS_DATA_PATH")
         self._host.environment["AWS_DATA_PATH"] = f"{models}:{existing}" if existing else str(models)

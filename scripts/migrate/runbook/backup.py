@@ -2,7 +2,8 @@
 
 AWS has no operation that creates a backup, but it creates one whenever an HSM is deleted. This module therefore adds a
 temporary HSM to the source and deletes it. HSMs have no tags, so the record "extra-hsm" identifies it: first by the IP
-address that is about to be requested, and then by its ID. An HSM that the record doesn't name is never deleted.
+address that is about to be requested, and then by its ID. An HSM that no record names is never deleted. The record of
+an earlier plan counts only if it has the ID, because that plan may have had another source with the same addresses.
 
 An address and a chosen backup are only intentions, so both expire. Someone else's HSM can get the address later, and an
 old backup restores passwords, users, and keys that have been replaced since. The HSM's ID doesn't expire.
@@ -26,7 +27,7 @@ from .ledger import CLUSTER, Ledger
 from .options import Options
 from .plan import REPLAN, Plan
 from .report import Level, Report
-from .state import Progress, digest
+from .state import EXTRA_HSM, Progress, digest
 from .text import plural, printable
 from .values import Json
 from .waiting import Waiter
@@ -34,7 +35,7 @@ from .waiting import Waiter
 BACKUP_COMMANDS = ["cloudhsmv2 delete-hsm --cluster-id ID --hsm-id ID",
                    "cloudhsmv2 copy-backup-to-region --backup-id ID --destination-region REGION "
                    "--tag-list Key=KEY,Value=VALUE"]
-EXTRA_HSM, OLD_BACKUPS, BACKUP_PLAN = "extra-hsm", "old-backups", "backup-plan"
+OLD_BACKUPS, BACKUP_PLAN = "old-backups", "backup-plan"
 ADDRESS_HOURS = 1
 BACKUP_HOURS = 4  # Allows for deleting the HSM, creating the backup, and copying it.
 EXPIRED = 0  # The time of a record that must not be used.
@@ -92,7 +93,11 @@ class Backups:
 
     @property
     def may_have_extra_hsm(self) -> bool:
-        return bool(self._progress.read(EXTRA_HSM))
+        return bool(self._progress.read(EXTRA_HSM) or self._hsms_of_other_plans())
+
+    def _hsms_of_other_plans(self) -> list[str]:
+        recorded = self._progress.hsms_of_other_plans()
+        return [hsm.id for hsm in self._source.description.hsms if hsm.id in recorded]
 
     def _recorded_hsm(self) -> tuple[str, bool]:
         """Returns the ID of the HSM that matches the record, if any, and whether the record still proves anything."""
@@ -102,14 +107,20 @@ class Backups:
             return hsm_id, hsm_id == name or self._progress.has_earlier_release
         return hsm_id, self._is_recent(saved_at, ADDRESS_HOURS)
 
-    def find_extra_hsm(self) -> str:
-        """Returns the ID of the temporary HSM if the source's last description shows it."""
+    def find_extra_hsms(self) -> list[str]:
+        """Returns the IDs of the temporary HSMs in the source's last description, beginning with this plan's."""
         hsm_id, is_proven = self._recorded_hsm()
-        if not (hsm_id and is_proven):
-            return next((hsm.id for hsm in self._source.description.hsms if hsm.id in self._options.adopted), "")
-        self._progress.save(EXTRA_HSM, hsm_id)
-        self._ledger.claim(hsm_id)
-        return hsm_id
+        found = self._hsms_of_other_plans()
+        if hsm_id and is_proven:
+            self._progress.save(EXTRA_HSM, hsm_id)
+            found.insert(0, hsm_id)
+        for each in found:
+            self._ledger.claim(each)
+        adopted = [hsm.id for hsm in self._source.description.hsms if hsm.id in self._options.adopted]
+        return list(dict.fromkeys(found + adopted))
+
+    def find_extra_hsm(self) -> str:
+        return next(iter(self.find_extra_hsms()), "")
 
     def _has_no_temporary_keys(self) -> Precondition:
         def holds() -> bool:
@@ -187,24 +198,26 @@ class Backups:
         advice = (f"The source needs {plural(self._needed_hsms, 'active HSM')}. If someone has deleted one, add "
                   "another HSM to the source. Then run the same command again.")
         only_if = Precondition("", f"The source has enough active HSMs without {hsm_id}.", is_spare)
-        if hsm_id:
-            try:
-                self._aws.change(
-                    self._source.region, "cloudhsmv2", "delete-hsm", "--cluster-id", self._source.id, "--hsm-id",
-                    hsm_id, only_if=self._has_no_temporary_keys().along_with(only_if) if is_for_backup else only_if)
-            except Failure as failure:
-                raise Fatal(f"Can't delete the temporary HSM {hsm_id} from the source. {failure} "
-                            f"{'' if self._has_enough_hsms(without=hsm_id) else advice}".strip()) from None
-            self._waiter.for_aws(f"Waiting for {hsm_id} to be deleted", 60, self._source.is_idle)
-            # AWS has no conditional deletion, so someone else may have deleted an HSM at the same moment.
-            if not self._options.dry_run and not self._has_enough_hsms(without=hsm_id):
-                replacement = self._add_extra_hsm("any", is_replacement=True)
-                raise Fatal(f"The source lost another HSM while {hsm_id} was being deleted, so the runbook added the "
-                            f"temporary HSM {replacement}. {advice}")
-        self._progress.forget(EXTRA_HSM)
+        try:
+            self._aws.change(
+                self._source.region, "cloudhsmv2", "delete-hsm", "--cluster-id", self._source.id, "--hsm-id",
+                hsm_id, only_if=self._has_no_temporary_keys().along_with(only_if) if is_for_backup else only_if)
+        except Failure as failure:
+            raise Fatal(f"Can't delete the temporary HSM {hsm_id} from the source. {failure} "
+                        f"{'' if self._has_enough_hsms(without=hsm_id) else advice}".strip()) from None
+        self._waiter.for_aws(f"Waiting for {hsm_id} to be deleted", 60, self._source.is_idle)
+        # AWS has no conditional deletion, so someone else may have deleted an HSM at the same moment.
+        if not self._options.dry_run and not self._has_enough_hsms(without=hsm_id):
+            replacement = self._add_extra_hsm("any", is_replacement=True)
+            raise Fatal(f"The source lost another HSM while {hsm_id} was being deleted, so the runbook added the "
+                        f"temporary HSM {replacement}. {advice}")
 
-    def delete_extra_hsm_of_earlier_run(self) -> None:
-        self._delete_extra_hsm(self.find_extra_hsm(), is_for_backup=False)
+    def delete_extra_hsms_of_earlier_runs(self, needs_backup: bool) -> None:
+        """If a backup is needed, this leaves one temporary HSM, whose deletion will trigger it."""
+        for hsm_id in self.find_extra_hsms()[1 if needs_backup else 0:]:
+            self._delete_extra_hsm(hsm_id, is_for_backup=False)
+        if not needs_backup:
+            self._progress.forget(EXTRA_HSM)
 
     def check_record(self) -> None:
         """An expired or truncated record could match the wrong HSM, so the operator has to identify the right one."""
@@ -214,7 +227,8 @@ class Backups:
                                  "requested for its temporary HSM, but that run never saw the HSM. Look up its "
                                  f"CreateHsm event in CloudTrail. If the runbook created it, pass --adopt {hsm_id} to "
                                  f"have it deleted. Otherwise, delete the file {self._progress.directory / EXTRA_HSM}.")
-        if self._progress.exists(EXTRA_HSM) and not self.may_have_extra_hsm and len(hsms) > self._source.planned.hsms:
+        is_damaged = self._progress.exists(EXTRA_HSM) and not self._progress.read(EXTRA_HSM)
+        if is_damaged and len(hsms) > self._source.planned.hsms:
             for hsm in hsms:
                 self._report.fail("An earlier run may have added a temporary HSM to the source. The runbook can't "
                                   f"delete that HSM, because the file that identifies it is damaged.{self._cost} Find "
@@ -225,6 +239,7 @@ class Backups:
         if self.may_have_extra_hsm:
             with contextlib.suppress(Failure):
                 self._source.describe()  # An interrupted run can still save the ID.
+        if self.may_have_extra_hsm:  # The new description may show that an earlier plan's HSM is gone.
             name = self.find_extra_hsm() or (self._progress.read(EXTRA_HSM) or "").partition(" ")[0]
             self._report.note(f"The source may still have the temporary HSM ({name}) that the runbook added."
                               f"{self._cost} To delete the HSM, run the runbook again.")
@@ -281,7 +296,8 @@ class Backups:
             hsm_id = self._add_extra_hsm(self._plan.extra_hsm_zone)
         if hsm_id:
             self._record_old_backups()
-        self._delete_extra_hsm(hsm_id, is_for_backup=True)
+            self._delete_extra_hsm(hsm_id, is_for_backup=True)
+        self._progress.forget(EXTRA_HSM)
         return self._await_backup("Waiting for the backup to become ready", 60, "NEW-BACKUP", self._list_new_backups)
 
     def _await_backup(self, activity: str, minutes: int, placeholder: str, find: Callable[[], list[Backup]]) -> str:
@@ -325,6 +341,14 @@ class Backups:
             return ""
         return next((copy.source_backup for copy in usable(self._list(self._region))
                      if copy.source_backup in new and (TAG, self._progress.marker) in copy.tags), "")
+
+    def is_given_backup(self, backup_id: str) -> bool:
+        """Returns true if AWS shows that a backup is the one in --backup-id, or a copy of it."""
+        given = self._options.backup_id
+        try:
+            return backup_id == given or any(copy.id == backup_id for copy in self._list_copies(given))
+        except Failure:
+            return False
 
     def check_given_backup(self) -> None:
         problem = ""

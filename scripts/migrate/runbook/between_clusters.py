@@ -99,6 +99,9 @@ class ClusterRoute(CopyingRoute):
     def check_new_cluster(self) -> None:
         """Checks that the new cluster can be set up. destination.id is set if an earlier run created the cluster."""
 
+    def choose_passwords(self) -> None:
+        """Runs after the search for the new cluster, and before the first login to it."""
+
     def check_existing_cluster(self) -> None:
         check_is_ready(self.destination, self.report)
         check_type_and_mode(self.destination, self.report)
@@ -119,6 +122,7 @@ class ClusterRoute(CopyingRoute):
             self.report.finding(Level.STOP, f"Can't tell whether an earlier run created a cluster in "
                                 f"{self.destination.region}. {failure}")
             return
+        self.choose_passwords()
         if not self.destination.configuration():
             self.client_setup.check_can_configure()
         if self.new_cluster.is_finished and not self.client_setup.connection_problem():

@@ -6,6 +6,7 @@ command as: none, one, or for a replication, one user on each cluster.
 
 from __future__ import annotations
 
+import contextlib
 import re
 import time
 from dataclasses import dataclass, field
@@ -13,7 +14,7 @@ from pathlib import Path
 from typing import Sequence
 
 from .answers import read_response
-from .errors import Failure, NoResponse, NotSent, Silence, Throttled
+from .errors import Failure, LostLogin, NoResponse, NotSent, Silence, Throttled
 from .gate import READ_ONLY_CLI, Gate, Precondition, require_read_only
 from .guards import Programs
 from .host import Host, Outcome, sleep
@@ -22,10 +23,15 @@ from .signing import Signer
 from .values import Json
 from .waiting import Waiter
 
+APPROVAL_OPTIONS = {"--approval", "--payload-approval"}
 # A quorum token is valid only in the session that generated it, and other users could read a password in an argument.
-SESSION_ONLY_OPTIONS = {"--token", "--signed-token", "--approval", "--payload-approval", "--password"}
+SESSION_ONLY_OPTIONS = {"--token", "--signed-token", "--password", *APPROVAL_OPTIONS}
 # These commands are harmless if they run twice, so they are sent again if their response is lost.
 REPEATABLE = re.compile("key (wrap|generate-file|set-attribute|replicate) |crypto sign ")
+# After a lost login, these are sent again too. A user's precondition shows whether the first attempt had an effect.
+REPEATABLE_AFTER_LOGIN = re.compile(f"{REPEATABLE.pattern}|user (create|replicate) |quorum token-sign generate ")
+# For each role, a read-only command that requires a login.
+LOGIN_TESTS = {"admin": ("quorum", "token-sign", "list"), "crypto-user": ("key", "list", "--max-items", "1")}
 MFA_TOKEN_SECONDS = 30
 
 
@@ -63,6 +69,10 @@ class Capabilities:
 
 def requires_session(words: Sequence[str]) -> bool:
     return any(word.partition("=")[0] in SESSION_ONLY_OPTIONS for word in words)
+
+
+def session_slot(logins: Sequence[Login]) -> tuple[str, ...]:
+    return tuple(f"{login.side} {login.role}" for login in logins)
 
 
 def login_variables(logins: Sequence[Login]) -> dict[str, str]:
@@ -107,6 +117,8 @@ class Client:
     def read(self, selector: Sequence[str], logins: Sequence[Login], words: Sequence[str]) -> Json:
         require_read_only(READ_ONLY_CLI, words)
         try:
+            with contextlib.suppress(LostLogin):  # The second attempt logs in again.
+                return self._waiter.retry(lambda: self._send(selector, logins, words))
             return self._waiter.retry(lambda: self._send(selector, logins, words))
         except Failure as failure:
             self._check_logins_after(failure, logins, words)
@@ -129,15 +141,25 @@ class Client:
                 if not (REPEATABLE.match(" ".join(words)) and not requires_session(words)
                         and self._uses_session(logins, words)):
                     raise
-                return self._waiter.retry(attempt)
+            except LostLogin:
+                if not REPEATABLE_AFTER_LOGIN.match(" ".join(words)) or APPROVAL_OPTIONS.intersection(words):
+                    raise
+            return self._waiter.retry(attempt)
         except Failure as failure:
             self._check_logins_after(failure, logins, words)
             raise
 
     def _send(self, selector: Sequence[str], logins: Sequence[Login], words: Sequence[str]) -> Json:
-        if self._uses_session(logins, words):
-            return self._session(selector, logins).ask(words)
-        return self._run_process(selector, logins, words)
+        if not self._uses_session(logins, words):
+            return self._run_process(selector, logins, words)
+        session = self._session(selector, logins)
+        try:
+            return session.ask(words)
+        except Failure as failure:
+            if isinstance(failure, (Throttled, NoResponse)) or self.is_logged_in(logins):
+                raise
+            session.close()
+            raise LostLogin(str(failure)) from None
 
     def _check_logins_after(self, failure: Failure, logins: Sequence[Login], words: Sequence[str]) -> None:
         """A separate process doesn't show whether its login or its command failed, so this tests each login alone."""
@@ -199,13 +221,24 @@ class Client:
         except Failure as failure:
             raise LoginFailed(login, failure) from None
 
+    def is_logged_in(self, logins: Sequence[Login]) -> bool:
+        """Tests the session that these users last used. AWS's message for a lost login is unknown."""
+        _, session = self._sessions[session_slot(logins)]
+        try:
+            for login in logins:
+                with contextlib.suppress(Throttled):
+                    session.ask([*LOGIN_TESTS[login.role], *login.selector])
+        except Failure:
+            return False
+        return True
+
     def start_session(self, selector: Sequence[str]) -> Session:
         dialog = self._host.start_dialog([self._cli, "interactive", *selector])
         return Session(dialog, self.capabilities.supports_quotes, self._host.time_limit)
 
     def _session(self, selector: Sequence[str], logins: Sequence[Login], may_reuse: bool = True) -> Session:
         """Returns a logged-in session. Each cluster has at most one for an admin and one for a crypto user."""
-        slot = tuple(f"{login.side} {login.role}" for login in logins)
+        slot = session_slot(logins)
         if slot in self._sessions:
             current_logins, session = self._sessions[slot]
             if may_reuse and session.is_open and current_logins == logins:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Callable
+from typing import Callable, Collection
 
 from .accounts import Account
 from .client import Client
@@ -10,8 +10,10 @@ from .cluster import Cluster
 from .connection import ADMIN, KMS_USER
 from .errors import Failure
 from .keys import INCONSISTENT, Key
+from .options import Options
 from .plan import REPLAN, Plan
 from .report import Level, Report
+from .state import Progress
 
 FOREIGN_TEMPORARY_KEYS = ("These temporary keys belong to another migration. If they are marked as trusted, they can "
                           "be used to export keys that have wrap-with-trusted=true. If that migration is no longer "
@@ -104,3 +106,25 @@ def report_foreign_temporary_key(key: Key, side: str, report: Report) -> None:
     subject = f"key {key.reference} of user {key.owner} on the {side} (--adopt {key.reference})"
     report.finding(Level.WARNING, FOREIGN_TEMPORARY_KEYS, subject)
     report.fail(FOREIGN_TEMPORARY_KEYS, subject)
+
+
+def hsm_deletion_command(cluster: Cluster, hsm_id: str, options: Options) -> str:
+    """Returns a command for the operator to run."""
+    return (f"{options.command_prefix}aws cloudhsmv2 delete-hsm --cluster-id {cluster.id} --hsm-id {hsm_id} "
+            f"--region {cluster.region}")
+
+
+def report_abandoned_hsms(source: Cluster, to_delete: Collection[str], progress: Progress, options: Options,
+                          report: Report) -> None:
+    """Names the temporary HSMs of earlier plans that this run won't delete."""
+    recorded = progress.hsms_of_other_plans()
+    for hsm in source.description.hsms:
+        if hsm.id in to_delete or hsm.state == "DELETE_IN_PROGRESS" or not recorded & {hsm.id, hsm.address}:
+            continue
+        origin = (f"The source still has the temporary HSM {hsm.id}, which the runbook added for an earlier plan."
+                  if hsm.id in recorded else
+                  f"The source's HSM {hsm.id} has the IP address that the runbook requested for an earlier plan's "
+                  "temporary HSM. Its CreateHsm event in CloudTrail shows whether the runbook created it.")
+        cost = options.if_real(" AWS charges for that HSM until it is deleted.")
+        report.announce(f"{origin} This run doesn't delete that HSM.{cost} If you don't need it, and the source has "
+                        f"enough other active HSMs, run:\n    {hsm_deletion_command(source, hsm.id, options)}")

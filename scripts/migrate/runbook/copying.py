@@ -85,6 +85,9 @@ class CopyingRoute(BaseRoute):
                 for cluster in self.clusters() for account in cluster.accounts() for key in account.keys.values()
                 if self.temporary.is_own(key)]
 
+    def withdraw_adoptions(self) -> None:
+        self.temporary.adopted = ()
+
     # The preflight
 
     def preflight(self) -> None:

@@ -16,6 +16,10 @@ class Throttled(Failure):
     """A busy HSM rejected the command."""
 
 
+class LostLogin(Failure):
+    """A command failed in a session that no longer has a working login, as happens after an outage."""
+
+
 class NotSent(Failure):
     """The gate didn't send a command, so the command had no effect."""
 

@@ -11,7 +11,7 @@ its result. Other people may be working in the same account, so it also enforces
 ledger.py keeps the facts for the last two rules.
 
 These commands don't pass through the gate, and none of them changes a cluster:
-- Logging in and out (client.py). A failed login counts toward the user's lockout.
+- Logging in and out, and the lists that test a login (client.py). A failed login counts toward the user's lockout.
 - Printing a program's version, and the "user list" that tests interactive mode (client_checks.py).
 - The list and describe commands of the shell script "collect", which final_checks.py runs with the passwords that have
   worked. "sh collect --plan DIRECTORY" prints those commands.

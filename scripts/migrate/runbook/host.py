@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import Mapping, Sequence
 
 from .errors import Failure, Silence
+from .terminal import discard_input
 from .text import sentence
 
 # Child processes don't inherit these variables. SHELLOPTS could make a shell script trace its passwords.
@@ -148,7 +149,11 @@ class Host:
         """Runs a program that prompts the operator."""
         with open("/dev/tty", "rb") as terminal:
             process = self._start(command, variables, terminal.fileno(), None, blocked_signals=())
-        return self._finish(process, command[0], "", seconds)
+        try:
+            return self._finish(process, command[0], "", seconds)
+        except Silence:
+            discard_input()
+            raise
 
     def start_dialog(self, command: Sequence[str]) -> Dialog:
         return Dialog(self._start(command, None, subprocess.PIPE, subprocess.STDOUT))

@@ -23,7 +23,7 @@ import time
 from typing import Collection, Sequence
 
 from .accounts import Account
-from .aws import COMMON_REJECTIONS, AwsError, read_description
+from .aws import COMMON_REJECTIONS, AwsError, read_description, save_api_model
 from .cluster_checks import check_agreement, check_is_ready
 from .connection import KMS_USER
 from .errors import Failure, Fatal, NotSent
@@ -38,7 +38,7 @@ from .results import EQUAL_LISTS, LABEL_ONLY, MATERIAL_NOT_COMPARED, Row
 from .route import BaseRoute, Setup
 from .terminal import is_in_foreground, prompt
 from .terms import Lines
-from .text import listing, shell_command
+from .text import listing, shell_command, shell_word
 
 OLD_TYPE, NEW_TYPE = "hsm1.medium", "hsm2m.medium"
 ROLLBACK_HOURS = 24  # Counted from the start of the migration.
@@ -299,10 +299,19 @@ class Route(BaseRoute):
     # Rollback
 
     def _rollback_command(self) -> str:
-        # A twin has the ID of the real cluster, so a command from a rehearsal must not be able to reach AWS.
-        prefix = ["localhsm", "run", "--"] if self.options.mode == "rehearsal" else []
-        return shell_command([*prefix, "aws", "cloudhsmv2", "modify-cluster", "--cluster-id", self.source.id,
-                              "--hsm-type", OLD_TYPE, "--region", self.source.region])
+        """An old AWS CLI needs the extended API model after the run has ended, so this saves a lasting copy."""
+        command = self.options.command_prefix + shell_command(
+            ["aws", "cloudhsmv2", "modify-cluster", "--cluster-id", self.source.id, "--hsm-type", OLD_TYPE,
+             "--region", self.source.region])
+        if not self.aws.has_old_api_model:
+            return command
+        models = self.directory / "aws-models"
+        if ":" not in str(models):  # A colon separates the directories in AWS_DATA_PATH.
+            with contextlib.suppress(OSError):
+                if not self.options.dry_run or self._can_roll_back():
+                    save_api_model(models)
+                return f"env AWS_DATA_PATH={shell_word(str(models))} {command}"
+        return f"{command}\nThis host's AWS CLI is too old for that command, so upgrade it first."
 
     def _describe_rollback(self) -> str:
         deadline = self.source.description.rollback_deadline

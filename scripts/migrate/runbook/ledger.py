@@ -103,6 +103,10 @@ class Ledger:
         """Returns true if the item has a record, even if the operator wants it repaired."""
         return (self._place(item), item) in self._finished
 
+    def reopen(self, item: str) -> None:
+        """Treats a finished item as unfinished in this run, because the plan now asks for another result."""
+        del self._finished[self._place(item), item]
+
     def finish(self, item: str, new_reference: str = UNKNOWN, proof: str = UNKNOWN) -> None:
         if not self.finished(item):
             record = self._finished[self._place(item), item] = Finished(self._fingerprint(item), new_reference, proof)

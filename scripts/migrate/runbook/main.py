@@ -209,6 +209,7 @@ def require_approved_terms(route: BaseRoute) -> None:
     try:
         route.review_terms()
     except Fatal:
+        route.withdraw_adoptions()
         route.gate.open(route.ledger)  # A trusted transport key of an earlier run must not wait for a new approval.
         route.clean_up(has_finished=False)
         raise

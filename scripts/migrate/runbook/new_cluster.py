@@ -14,6 +14,7 @@ from typing import Sequence
 
 from .aws import Aws, Description
 from .cluster import Cluster
+from .cluster_checks import hsm_deletion_command
 from .errors import Failure, Fatal, NotSent, UsageError
 from .files import read_possibly_truncated, write_durably
 from .gate import Precondition
@@ -113,7 +114,7 @@ class NewCluster:
         self._report = report
         self._other_clusters = 0  # The other clusters in the destination's Region, and their HSMs.
         self._other_hsms = 0
-        self._assumed_hsms = 0
+        self._assumed_zones: list[str] = []  # The zone of each HSM that a dry run would have added.
         self._rivals: list[str] = []  # The clusters that other directories created for the same migration.
 
     def _is_own(self, cluster: Description, last_destination: str) -> bool:
@@ -153,12 +154,24 @@ class NewCluster:
         return self._cluster.description.is_ready and len(self._cluster.description.hsms) >= self.hsm_count
 
     def subnets(self) -> Sequence[str]:
-        return (self._options.subnet_ids
+        return (self._cluster.description.subnets or self._options.subnet_ids
                 or (self._plan.rehearsal_subnets if self._options.mode == "rehearsal" else ())
                 or (self._source.description.subnets if self._cluster.region == self._source.region else ()))
 
+    def _describe_degraded_hsm(self) -> str:
+        """Returns an empty string if no HSM is degraded."""
+        return next((f"HSM {hsm.id} in the new cluster {self._cluster.id} is DEGRADED. Wait until AWS has replaced "
+                     "that HSM, or delete it. Then run the same command again. To delete the HSM, run:\n"
+                     f"    {hsm_deletion_command(self._cluster, hsm.id, self._options)}"
+                     for hsm in self._cluster.description.hsms if hsm.state == "DEGRADED"), "")
+
     def check(self, quotas: Quotas, hsms_to_be_deleted: int) -> None:
         region, hsms = self._cluster.region, len(self._cluster.description.hsms)
+        if self._describe_degraded_hsm():
+            self._report.finding(Level.STOP, self._describe_degraded_hsm())
+        if self._options.subnet_ids and set(self._options.subnet_ids) != set(self.subnets()):
+            self._report.announce(f"This run ignores --subnet-ids, because cluster {self._cluster.id} has already been "
+                                  f"created in {listing(sorted(self.subnets()))}.")
         if self._ledger.finished(CLUSTER):
             if not self._cluster.id:
                 self._report.finding(Level.STOP, "The cluster that this migration created has been deleted. To create "
@@ -229,14 +242,20 @@ class NewCluster:
         self._waiter.for_aws(f"Waiting for {self._cluster.id} to become ready", 30, self._cluster.is_idle)
 
     def add_hsms(self, count: int) -> None:
-        """Adds HSMs until the cluster has this many, and spreads them across its Availability Zones."""
+        """Adds HSMs until the cluster has this many, each in the Availability Zone with the fewest working HSMs."""
         cluster = self._cluster
         zones = cluster.description.zones or ("ZONE",)
         only_if = self._has_no_rival().along_with(Precondition(
             CLUSTER, f"Cluster {cluster.id} has fewer than {plural(count, 'HSM')}.",
             lambda: len(cluster.description.hsms) < count))
-        while len(cluster.description.hsms) + self._assumed_hsms < count:
-            zone = zones[(len(cluster.description.hsms) + self._assumed_hsms) % len(zones)]
+        while True:
+            if self._describe_degraded_hsm():
+                raise Fatal(self._describe_degraded_hsm())
+            occupied = [hsm.zone for hsm in cluster.description.hsms
+                        if hsm.state != "DELETE_IN_PROGRESS"] + self._assumed_zones
+            if len(occupied) >= count:
+                return
+            zone = min(zones, key=occupied.count)
             try:
                 response = self._aws.change(cluster.region, "cloudhsmv2", "create-hsm", "--cluster-id", cluster.id,
                                             "--availability-zone", zone, only_if=only_if)
@@ -244,5 +263,5 @@ class NewCluster:
             except Failure as failure:
                 raise Fatal(f"Can't add an HSM to {cluster.id}. {failure}") from None
             if not response:
-                self._assumed_hsms += 1
+                self._assumed_zones.append(zone)
             cluster.await_hsm(hsm_id)

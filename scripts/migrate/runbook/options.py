@@ -141,6 +141,11 @@ class Options:
     def is_read_only(self) -> bool:
         return self.preflight or self.dry_run
 
+    @property
+    def command_prefix(self) -> str:
+        """Begins a printed aws command. A twin has the real cluster's ID, so a rehearsal's must not reach AWS."""
+        return "localhsm run -- " if self.mode == "rehearsal" else ""
+
     def if_real(self, text: str) -> str:
         """Returns a part of a message that isn't true for a rehearsal, such as a warning about costs."""
         return text if self.mode == "real" else ""

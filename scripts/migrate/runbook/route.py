@@ -16,7 +16,7 @@ from .aws import Aws
 from .client import Client
 from .client_checks import check_sessions, check_source_is_configured
 from .cluster import Cluster
-from .cluster_checks import check_is_ready, check_type_and_mode, describe_cluster
+from .cluster_checks import check_is_ready, check_type_and_mode, describe_cluster, report_abandoned_hsms
 from .credentials import Passwords
 from .errors import Failure, Fatal, UsageError
 from .final_checks import FinalInventory
@@ -161,6 +161,13 @@ class BaseRoute(abc.ABC):
         """Names the temporary resources of earlier runs that the preflight has seen."""
         return []
 
+    def withdraw_adoptions(self) -> None:
+        """Keeps clean_up from deleting what --adopt names, because the terms with that option weren't approved."""
+
+    def hsms_to_delete(self) -> list[str]:
+        """Returns the IDs of the temporary HSMs that earlier runs added to the source, and that this run deletes."""
+        return []
+
     def clean_up(self, has_finished: bool) -> None:
         """Runs before the summary, however the migration ended. has_finished is true if migrate returned."""
 
@@ -195,6 +202,7 @@ class BaseRoute(abc.ABC):
     def preflight(self) -> None:
         """Compares the clusters and this host with the plan, and records findings."""
         if self.source.description.state:
+            report_abandoned_hsms(self.source, self.hsms_to_delete(), self.progress, self.options, self.report)
             self.check_source_cluster()
             self.source_check.compares_material = check_source_identity(self.source, self.options.mode, self.report)
         check_source_is_configured(self.source, self.client, self.report)

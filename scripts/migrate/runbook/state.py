@@ -25,6 +25,7 @@ from .host import Host, sleep
 from .options import Options
 from .plan import Plan
 
+EXTRA_HSM = "extra-hsm"  # The record of the temporary HSM, which backup.py describes.
 LOCK_WAIT_SECONDS = 2.5  # The last commands of a killed run may still be finishing.
 
 
@@ -175,9 +176,18 @@ class Progress(Records):
             return (self.shared.read(f"token-{directory.name}") or "").split()
         return [directory.name.rpartition("-")[2]] if directory.is_dir() else []
 
+    def _all_directories(self) -> list[Path]:
+        return sorted(self.shared.directory.glob(f"{self._mode}-{'[0-9a-f]' * 32}"))
+
+    def hsms_of_other_plans(self) -> set[str]:
+        """Returns the ID or the requested address of each temporary HSM that was recorded for another destination."""
+        records = (Records(directory, is_read_only=True).read(EXTRA_HSM) for directory in self._all_directories()
+                   if directory != self.directory)
+        return {record.partition(" ")[0] for record in records if record}
+
     def all_tokens(self) -> frozenset[str]:
         """Returns the tokens of this migration and of earlier plans in the same directory."""
-        directories = self.shared.directory.glob(f"{self._mode}-{'[0-9a-f]' * 32}")
+        directories = self._all_directories()
         return frozenset([self.token, *(token for directory in directories for token in self._tokens_of(directory))])
 
     def begin(self) -> None:

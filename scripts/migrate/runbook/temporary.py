@@ -44,7 +44,7 @@ class TemporaryKeys:
                  dry_run: bool) -> None:
         self._token = progress.token
         self._own_tokens = progress.all_tokens()
-        self._adopted = adopted
+        self.adopted = adopted
         self._ledger = ledger
         self._waiter = waiter
         self._report = report
@@ -57,7 +57,7 @@ class TemporaryKeys:
     def is_own(self, key: Key) -> bool:
         """Returns true if a run in this directory created the key, or if the operator adopted it."""
         return key.label == f"{TAG}-{key.owner}" and (
-            key.id[:32] in self._own_tokens or len(key.id) >= 32 and key.reference in self._adopted)
+            key.id[:32] in self._own_tokens or len(key.id) >= 32 and key.reference in self.adopted)
 
     def still_exists(self, key: TemporaryKey) -> Precondition:
         """Returns the precondition for using a temporary key. If it was deleted, its reference may have been reused."""
@@ -187,6 +187,8 @@ class TemporaryKeys:
         def find_remaining() -> list[Key]:
             try:
                 cluster.require_every_hsm()  # This fails at once in an outage, whereas a login would wait.
+                for each in cluster.accounts():
+                    each.resume_after_outage()
                 keys = list(self._list(cluster, owner).values())
                 account.require_every_hsm()
             except Failure as failure:

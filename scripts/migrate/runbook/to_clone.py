@@ -81,6 +81,7 @@ class Route(ClusterRoute):
         self._clone_file = self.directory / f"clone-{self.options.mode}.txt"  # "localhsm verify" reads it too.
         if self.creates_cluster:
             self.backup_permission_level = Level.STOP
+        self._uses_given_backup = bool(self.options.backup_id)
         self._final_clone_labels: dict[str, str] | None = None
         self._final_clone_owners: set[str] = set()
 
@@ -89,7 +90,7 @@ class Route(ClusterRoute):
 
     def own_terms(self) -> Lines:
         yield from super().own_terms()
-        if self.options.backup_id:
+        if self._uses_given_backup:
             yield "Backup", f"{self.options.backup_id}, which also restores users and keys that were deleted since"
         elif self.creates_cluster and not self.destination.id:
             yield "Backup", "a new one, for which the runbook adds an HSM to the source and deletes it"
@@ -98,8 +99,11 @@ class Route(ClusterRoute):
         return bool(self.destination.id) if heading == "Backup" else super().has_kept_promise(heading, text)
 
     def leftovers(self) -> list[str]:
-        hsm_id, cost = self.backups.find_extra_hsm(), self.options.if_real(" (billed hourly)")
-        return super().leftovers() + ([f"temporary HSM {hsm_id} in the source{cost}"] if hsm_id else [])
+        cost = self.options.if_real(" (billed hourly)")
+        return super().leftovers() + [f"temporary HSM {hsm_id} in the source{cost}" for hsm_id in self.hsms_to_delete()]
+
+    def hsms_to_delete(self) -> list[str]:
+        return self.backups.find_extra_hsms()
 
     # The preflight
 
@@ -124,11 +128,12 @@ class Route(ClusterRoute):
                                 "the two clusters have different certificates. Specify another cluster.")
 
     def check_new_cluster(self) -> None:
-        has_extra_hsm = self.source.region == self.destination.region and self.backups.find_extra_hsm()
-        self.new_cluster.check(self.quotas, hsms_to_be_deleted=1 if has_extra_hsm else 0)
+        is_same_region = self.source.region == self.destination.region
+        self.new_cluster.check(self.quotas, hsms_to_be_deleted=len(self.hsms_to_delete()) if is_same_region else 0)
         if not self.destination.configuration():
             self.client_setup.check_ca_has_signed(self.source)
         if self.destination.id:
+            self._check_restored_backup()
             return
         if self.options.backup_id:
             self.backups.check_given_backup()
@@ -143,6 +148,13 @@ class Route(ClusterRoute):
             with contextlib.suppress(Failure):
                 hsms = sum(len(cluster.hsms) for cluster in self.aws.list_clusters(self.source.region))
                 self.quotas.check(self.source.region, "HSMs", hsms + 1)
+
+    def _check_restored_backup(self) -> None:
+        restored = self.destination.description.source_backup
+        if self._uses_given_backup and not self.backups.is_given_backup(restored):
+            self._uses_given_backup = False
+            self.report.announce(f"This run ignores --backup-id, because cluster {self.destination.id} has already "
+                                 f"been created from {restored or 'a backup'}.")
 
     def _temporary_keys_that_remain(self) -> list[str]:
         """Returns the references of other directories' temporary keys, and of those whose owners can't log in."""
@@ -159,10 +171,9 @@ class Route(ClusterRoute):
 
     def migrate(self) -> None:
         self.remove_temporary_keys()  # A killed run may have left some.
-        if self.destination.id or self.options.backup_id:
-            self.backups.delete_extra_hsm_of_earlier_run()
         # A clone that an earlier run created may come from the backup for an earlier plan.
         has_old_backup = bool(self.options.backup_id or self.destination.id)
+        self.backups.delete_extra_hsms_of_earlier_runs(needs_backup=not has_old_backup)
         if self.creates_cluster:
             self._provide_cluster()
         if self.destination.is_assumed:

@@ -39,6 +39,7 @@ class Route(ClusterRoute):
         super().__init__(setup)
         self.authority = CertificateAuthority(self.directory, self.progress.directory, self.options, self.host,
                                               self.signer, self.report)
+        self._password_owner = FIRST_ADMIN  # The admin whose password activates a new cluster.
 
     def destination_name(self) -> str:
         return self.destination.id or "a new cluster"
@@ -51,10 +52,8 @@ class Route(ClusterRoute):
                                                                      or not is_initialized(self.destination))
         self.destination_check.check_users_can_be_added(except_user=FIRST_ADMIN)
 
-    def check_planned_work(self) -> None:
-        if self.creates_cluster:
-            choose_first_password(self.source, self.destination, self.users, self.report)
-        super().check_planned_work()
+    def choose_passwords(self) -> None:
+        self._password_owner = choose_first_password(self.source, self.destination, self.users, self.report)
 
     def migrate(self) -> None:
         self.remove_temporary_keys()  # A killed run may have left some.
@@ -75,7 +74,7 @@ class Route(ClusterRoute):
         self.authority.save_identity_certificates(self.destination)
         initialize(self.destination, self.authority, self.aws, self.waiter)
         self.client_setup.connect()
-        activate(self.destination, self.users, self.waiter)
+        activate(self.destination, self._password_owner, self.users, self.waiter)
         self.add_remaining_hsms()
         if not self.options.dry_run:
             self.client_setup.connect()

@@ -154,8 +154,10 @@ class Route(CopyingRoute):
             # KMS has only the key material, so an import stays valid if the source key is deleted or edited.
             row.new_reference = finished.new_reference
             row.proof = EARLIER_RUN if drift else EARLIER_PROOFS.get(finished.proof, finished.proof)
-            self._check_finished_key(row, drift.message if drift else "")
-            return
+            if self._settle_finished_key(row, drift.message if drift else ""):
+                return
+            row.new_reference = row.proof = ""
+            self.ledger.reopen(key_item(row.reference))
         if self._is_edited_public_key(row):
             return
         key = self.source_check.require_as_planned(row.reference)
@@ -170,17 +172,25 @@ class Route(CopyingRoute):
         return bool(self.plan.keys[row.reference].private_key and drift and (drift.changed or drift.is_deleted)
                     and not drift.is_another_key)
 
-    def _check_finished_key(self, row: Row, detail: str) -> None:
+    def _settle_finished_key(self, row: Row, detail: str) -> bool:
+        """Records the key's result. Returns false instead if the plan asks for a KMS key with another key usage.
+
+        If the earlier KMS key is unusable, someone may have revoked the key, so even a new key usage needs --repair.
+        """
+        planned = self.plan.keys[row.reference]
         try:
-            state = self._kms_keys.describe(row.new_reference).state
+            kms_key = self._kms_keys.describe(row.new_reference)
         except Failure as failure:
             if not has_code(failure, "NotFoundException"):
                 raise
-            state = "Deleted"
-        if state == "Enabled":
+            kms_key = KmsKey(row.new_reference, "Deleted", spec="", usage="")
+        if kms_key.state != "Enabled":
+            self._fail_unusable_import(row, kms_key.state)
+        elif kms_key.usage == self.plan.keys.get(planned.private_key, planned).kms_usage:
             self._succeed(row, detail)
         else:
-            self._fail_unusable_import(row, state)
+            return False
+        return True
 
     def _succeed(self, row: Row, detail: str = "") -> None:
         if row.new_reference != NEW_KEY_ARN and not self.ledger.owns(row.new_reference):
@@ -261,10 +271,15 @@ class Route(CopyingRoute):
 
     def _policy_record(self, reference: str) -> str:
         """Names the record of the key policy that was last sent with create-key."""
-        return f"kms-policy-{reference}-{self.plan.keys[reference].kms_spec}"
+        planned = self.plan.keys[reference]
+        return f"kms-policy-{reference}-{planned.kms_spec}-{planned.kms_usage}"
 
     def _may_have_other_policy(self, reference: str) -> bool:
-        return bool(self._policy) and self.progress.read(self._policy_record(reference)) != digest(self._policy)
+        if not self._policy:
+            return False
+        record = self._policy_record(reference)
+        # Earlier releases omitted the key usage from the record's name.
+        return (self.progress.read(record) or self.progress.read(record.rpartition("-")[0])) != digest(self._policy)
 
     def _create_kms_key(self, key: Key) -> KmsKey:
         check_wrappable(self.source, key)
@@ -391,7 +406,7 @@ class Route(CopyingRoute):
             reference = self._kms_keys.original_of(kms_key)
             ours = self._kms_keys.by_reference.get(reference)
             if (ours and self.ledger.owns(ours.arn) and kms_key.arn != ours.arn and kms_key.state == "Enabled"
-                    and kms_key.spec == ours.spec and not self.options.allow_duplicates):
+                    and (kms_key.spec, kms_key.usage) == (ours.spec, ours.usage) and not self.options.allow_duplicates):
                 self.report.fail("Someone else has also imported these keys into AWS KMS. Agree on which KMS key to "
                                  "keep, and schedule the deletion of the other. To keep both, pass --allow-duplicates.",
                                  f"{self.plan.keys[reference].key}: {ours.arn} and {kms_key.arn}")

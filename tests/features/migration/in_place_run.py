@@ -74,6 +74,15 @@ class InPlaceTest(RunbookTest):
         self.assertIn("- Overridden with --allow-rolled-back", self.migrate("--allow-rolled-back").stdout)
         self.assertEqual(self.cluster()["HsmType"], "hsm2m.medium")
 
+    def test_the_printed_rollback_works_with_an_aws_cli_that_needs_the_extended_api_model(self):
+        self.estate.write("shims/aws", """#!/bin/sh
+            PATH=${PATH#*:}
+            [ "$2" != modify-cluster ] || (IFS=:; grep -qrs ModifyClusterRequest $AWS_DATA_PATH) || exit 252
+            exec aws "$@" """)
+        command = re.search(f".*{ROLLBACK}", self.migrate().stdout.partition("Migration complete.")[2])[0]
+        self.estate.shell(command.replace("-- aws", """-- sh -c 'PATH=$PWD/shims:$PATH aws "$@"' sh"""))
+        self.assertEqual(self.cluster()["HsmType"], "hsm1.medium")
+
     def test_the_deadline_is_estimated_if_the_aws_cli_does_not_show_it(self):
         self.estate.write("shims/aws", """#!/bin/sh
             PATH=${PATH#*:}

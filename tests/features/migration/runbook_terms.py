@@ -339,7 +339,7 @@ class ResumedRunTest(Case):
         self.estate.shell(f"{MAKE_CAS}; mkdir no-keys; touch same; echo 'crypto-user user0:N3w-password' >new")
         self.make_plan("--to", "cluster", "--unrelated", *ONE_KEY)
         secrets = "--ca-key", "ca.key", "--destination-credentials", "new"
-        self.start("create-hsm", *secrets, "--ca-cert", "ca.crt", "--allow-new-keys")
+        self.start("create-cluster", *secrets, "--ca-cert", "ca.crt", "--allow-new-keys")
         self.assertStops("Signing key", *secrets, "--signing-keys", "no-keys")
         self.assertStops("New password", *secrets, "--destination-credentials", "same")
         self.assertStops("HSMs, CA, Override", *secrets, "--subnet-ids", self.subnet(), "--ca-cert",

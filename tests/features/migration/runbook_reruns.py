@@ -1,0 +1,221 @@
+#!/usr/bin/env python3
+"""Tests the runbook when something happens a second time: another plan, operator, approval request, or login."""
+
+import concurrent.futures
+import random
+import re
+import shlex
+import sys
+import time
+
+import lab
+import lists
+from lab import PASSWORD
+from runbook_case import REGION, ROOT, SOURCE, Inventory, RunbookTest, login
+from terminal import Terminal
+
+ONE_KEY = "--filter", "attr.label=data"
+NEW_CLUSTER = "--to", "cluster", "--unrelated", *ONE_KEY
+CUT_OFF = f"localhsm fault set --kind unreachable --cluster-id {SOURCE}"
+BRIEF_OUTAGE = f"{CUT_OFF} >/dev/null; localhsm fault clear >/dev/null"
+
+
+class Case(RunbookTest):
+    frozen = None
+
+    def setUp(self):
+        if not self.frozen:
+            inventory = Inventory(random.Random(2), 1, "hsm2m.medium")
+            inventory.users[1]["quorum"] = []
+            inventory.users.append(lists.user("ops", "admin"))
+            inventory.add("data", wrap_with_trusted=True)
+            inventory.add_pair("pair", decrypt=True)
+            self.make_estate(inventory).freeze()
+            type(self).frozen = self.estate, self.credentials
+        self.estate, self.credentials = self.frozen
+        self.estate.restore()
+
+    def kill_before(self, pattern, *options, **more):
+        return self.migrate(*options, status=137, env={"KILL_PATTERN": pattern, "KILL_BEFORE": "1"}, **more)
+
+    def hsms(self, cluster):
+        return self.aws("cloudhsmv2", "describe-clusters", "--filters", f"clusterIds={cluster}")["Clusters"][0]["Hsms"]
+
+    def run_printed_deletion(self, output):
+        self.estate.shell(re.search("localhsm run -- .* delete-hsm .*", output)[0])
+
+
+class CloneTest(Case):
+    def test_the_temporary_hsm_of_an_earlier_plan_is_deleted(self):
+        self.make_plan("--to", "cluster", "--region", "us-west-2")
+        self.kill_before("delete-hsm")
+        self.make_plan("--to", "cluster", "--region", "us-east-2")
+        self.assertNotIn("temporary HSM", self.migrate().stdout.partition("Migration complete")[2])
+        self.assertEqual(self.count_calls(f"create-hsm --cluster-id {SOURCE}"), 0)
+        self.assertMigrated()
+
+    @lab.exhaustive
+    def test_an_address_from_an_earlier_plan_selects_no_hsm_for_deletion(self):
+        self.make_plan("--to", "cluster", "--region", "us-west-2")
+        self.migrate(status=137, env={"KILL_PATTERN": "create-hsm", "KILL_AFTER": "1"})
+        self.make_plan("--to", "cluster", "--region", "us-east-2")
+        output = self.kill_before("copy-backup").stdout
+        self.assertEqual(len(self.hsms(SOURCE)), 3)
+        self.run_printed_deletion(output)
+        self.assertEqual([hsm["HsmId"] for hsm in self.hsms(SOURCE)], [lists.hsm(each)["HsmId"] for each in (0, 1)])
+
+    def test_the_terms_name_the_backup_and_the_subnets_of_the_existing_clone(self):
+        def terms(result):
+            return re.findall(r"(?m)^. ((?:HSMs|Backup)  .*)", result.stdout)
+
+        self.estate.lab_command("clock", "advance", "--by", "25h")
+        backup = "--backup-id", self.aws("cloudhsmv2", "describe-backups")["Backups"][0]["BackupId"]
+        self.make_plan("--to", "cluster", "--region", "us-west-2")
+        hsms_line, backup_line = terms(self.kill_before("create-hsm", *backup))
+        self.assertEqual(terms(self.migrate("--preflight", *backup)), [hsms_line, backup_line])
+        result = self.migrate("--preflight", "--backup-id", "backup-aaaaaaaaaaa", "--subnet-ids", "subnet-abcdef01")
+        self.assertEqual(terms(result), [hsms_line])
+        self.assertCountEqual(re.findall(r"ignores (\S+),", result.stdout), ["--backup-id", "--subnet-ids"])
+
+    def test_a_degraded_hsm_stops_the_run_and_is_replaced_in_its_zone(self):
+        self.make_plan("--to", "cluster")
+        self.migrate(status=137, env={"KILL_PATTERN": "create-hsm", "KILL_AFTER": "3"})
+        clone = self.new_cluster()
+        self.estate.lab_command("set", "lag", "realistic")  # Otherwise, AWS would replace the HSM at once.
+        self.estate.lab_command("fault", "set", "--kind", "tamper", "--hsm-id", self.hsms(clone)[0]["HsmId"])
+        stopped = self.migrate(status=1).stderr
+        self.assertIn("is DEGRADED", stopped)
+        self.estate.lab_command("set", "lag", "none")
+        self.run_printed_deletion(stopped)
+        self.migrate()
+        self.assertEqual(len({hsm["AvailabilityZone"] for hsm in self.hsms(self.new_cluster())}), 2)
+
+
+class FirstAdminTest(Case):
+    def setUp(self):
+        super().setUp()
+        self.estate.ask("user", "change-password", "--username", "ops", "--role", "admin", "--password", "0ps-passw0rd",
+                        as_user=login("admin"))
+        self.credentials = self.credentials.replace(f"ops:{PASSWORD}", "ops:0ps-passw0rd")
+        self.without_admin = self.credentials.replace(f"admin admin:{PASSWORD}\n", "")
+        self.make_plan(*NEW_CLUSTER)
+
+    def forget_password_owner(self):
+        """Makes the directory look like that of an earlier release."""
+        next(self.book.glob("state/*/activated-as")).unlink()
+
+    def test_a_rerun_does_not_try_the_password_of_another_admin(self):
+        self.migrate(status=130, env={"HOOK_PATTERN": "user create", "AFTER": 'kill "$RUNBOOK"'})
+        self.migrate("--dry-run", credentials=self.without_admin)
+        self.assertEqual(self.count_calls("--username admin"), 0)
+        self.forget_password_owner()
+        self.migrate(credentials=self.without_admin)
+        self.assertEqual(self.count_calls("--username admin"), 0)
+
+    @lab.exhaustive
+    def test_an_approved_run_resumes_with_the_password_that_it_borrowed(self):
+        for status, signal in (130, "TERM"), (137, "KILL"):
+            self.setUp()
+            terms = self.migrate("--preflight", credentials=self.without_admin).stdout
+            digest = re.search(r"pass --approve (\w+)", terms)
+            self.migrate("--approve", digest[1], credentials=self.without_admin, status=status,
+                         env={"HOOK_PATTERN": "cluster activate", "AFTER": f'kill -{signal} "$RUNBOOK"'})
+            self.kill_before("user create", credentials=self.without_admin)
+            self.forget_password_owner()
+            self.migrate(credentials=self.without_admin)
+
+
+class KmsTest(Case):
+    def migrate_for(self, usage):
+        """Returns the ARN of the KMS key that the results name for both keys of the pair."""
+        self.make_plan("--to", "kms", "--filter", "attr.label=pair", "--key-usage", usage)
+        self.verify(self.migrate())
+        arn, = {row["new-reference"] for row in self.rows().values()}
+        self.assertEqual(self.aws("kms", "describe-key", "--key-id", arn)["KeyMetadata"]["KeyUsage"], usage)
+        return arn
+
+    def test_a_new_key_usage_gets_another_kms_key(self):
+        self.assertNotEqual(self.migrate_for("SIGN_VERIFY"), self.migrate_for("ENCRYPT_DECRYPT"))
+
+    @lab.exhaustive
+    def test_each_key_usage_gets_one_kms_key_unless_the_key_was_revoked(self):
+        signing_key = self.migrate_for("SIGN_VERIFY")
+        self.migrate_for("ENCRYPT_DECRYPT")
+        self.assertEqual(self.migrate_for("SIGN_VERIFY"), signing_key)
+        self.estate.lab_command("kms", "disable-key", "--key-id", signing_key, "--region", REGION)
+        self.make_plan("--to", "kms", "--filter", "attr.label=pair", "--key-usage", "ENCRYPT_DECRYPT")
+        self.follow_advice(self.migrate(status=1))
+
+    def test_a_refused_run_does_not_delete_an_adopted_key(self):
+        self.make_plan("--to", "kms", *ONE_KEY)
+        theirs = self.estate.ask("key", "generate-symmetric", "aes", "--key-length-bytes", "32", "--label",
+                                 "localhsm-migrate-user0", "--attributes", f"id=0x{'ab' * 24}",
+                                 as_user=login("user0"))["key"]["key-reference"]
+        self.assertIn("terms differ", self.migrate("--approve", "0" * 32, "--adopt", theirs, status=1).stderr)
+        self.assertIn(theirs, self.keys(SOURCE))
+
+    def test_the_owner_and_the_admin_log_in_again_after_an_outage(self):
+        self.make_plan("--to", "kms", *ONE_KEY)
+        self.migrate(env={"HOOK_PATTERN": "key import pem|key wrap", "HOOK_TIMES": "4", "AFTER": BRIEF_OUTAGE})
+        self.assertEqual(self.keys(SOURCE), self.before)
+
+    def test_the_transport_key_is_deleted_after_an_outage_that_outlasts_the_wait_for_a_login(self):
+        self.make_plan("--to", "kms", *ONE_KEY)
+        self.edit_module("waiting", "HSM_ATTEMPTS = 22", "HSM_ATTEMPTS = 3")
+        outage = f'case $(tail -n 1 "$CALLS") in *"key wrap"*) {CUT_OFF} ;; *) localhsm fault clear ;; esac'
+        self.migrate(status=1, env={"HOOK_PATTERN": "key wrap|hsm-info", "HOOK_TIMES": "99", "BEFORE": outage})
+        self.assertEqual(self.keys(SOURCE), self.before)
+
+
+class ApprovalTest(RunbookTest):
+    def await_request(self, running, number):
+        """Returns the command that the run printed for a request. The first request has the number 0."""
+        while not running.done():
+            log = "".join(path.read_text() for path in self.book.glob("*.log"))
+            commands = re.findall("(openssl pkeyutl -sign .*)\n", log)
+            if len(commands) > number:
+                return commands[number]
+            time.sleep(0.05)
+        raise AssertionError(running.result())
+
+    def sign(self, command, *names):
+        keys = shlex.quote(f"{self.estate.home}/user-keys/{SOURCE}")
+        return [self.estate.shell(command.replace("PRIVATE_KEY", f"{keys}/{name}.pem").replace("USERNAME", name),
+                                  check=False).status for name in names]
+
+    def test_a_printed_command_signs_only_its_request(self):
+        inventory = Inventory(random.Random(2), 3, "hsm2m.medium")
+        inventory.add("guarded", "user0", ["user1", "user2"], quorum=2)
+        self.make_estate(inventory).shell("mkdir none")
+        self.make_plan("--to", "kms")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            running = pool.submit(self.migrate, "--signing-keys", "none", "--approval-timeout", "120")
+            first = self.await_request(running, 0)
+            self.sign(first, "user0", "user1")
+            second = self.await_request(running, 1)
+            self.assertEqual(self.sign(first, "user2"), [1])
+            self.estate.shell(BRIEF_OUTAGE)  # The token ends with the login, so the run needs a third request.
+            self.sign(second, "user0", "user1")
+            third = self.await_request(running, 2)
+            self.sign(third, "user0")
+            self.sign(re.sub(r"-[0-9a-f]{16}\.", ".", third), "user0", "user1")  # Scripts use the fixed names.
+        running.result()
+        log, = self.book.glob("*.log")
+        self.assertEqual(re.findall("Signed by: (.*)", log.read_text()), ["user0 user1"] * 2)
+        self.assertFalse((self.book / "approval").exists())
+
+
+class PromptTest(lab.LabTest):
+    def test_input_is_discarded_only_after_a_timeout(self):
+        code = ("from runbook.terminal import prompt; "
+                "print([prompt('Passphrase: ', seconds, True) for seconds in (120, 120, 0)]); print([input()])")
+        with Terminal([sys.executable, "-B", "-c", code], {}, ROOT / "scripts" / "migrate") as terminal:
+            terminal.expect("Passphrase: ")
+            terminal.send("one\ntwo\nunfinished")
+            terminal.expect(r"\['one', 'two', None\]")
+            terminal.line("next")
+            self.assertEqual(terminal.expect(r"\['(\w+)'\]")[1], "next")
+
+
+if __name__ == "__main__":
+    lab.main()
