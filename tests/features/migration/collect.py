@@ -260,6 +260,24 @@ class CollectTest(Case):
         self.estate.ask("key", "delete", "--filter", "attr.label=payroll0", as_user=lab.ALICE)
         self.assertWhole(self.collect(f"--cluster-id {self.cluster} lists"))
         self.assertEqual([(each["keys"], each["complete"]) for each in self.twin()["clusters"]], [(3, True)])
+        self.estate.ask("key", "delete", "--filter", "attr.label=payroll1", as_user=lab.ALICE)
+        self.assertWhole(self.collect("--kms us-east-1 lists"))
+        self.assertEqual([(each["keys"], each["complete"]) for each in self.twin()["clusters"]], [(2, True)])
+        self.assertGreaterEqual(self.load("lists/kms-keys.json")["kms-keys"]["date"],
+                                self.load("lists/cluster/origin.json")["collect-origin"]["Date"])
+
+    def test_files_and_gaps_of_another_cluster_are_kept(self):
+        self.assertGap(self.collect(people=ALICE), "cluster/keys.json: can't list the keys of user bob")
+        before, gaps = self.files(), self.load("lists/gaps.json")
+        other = self.estate.up("other", "--region", "eu-west-1")["cluster-id"]
+        self.estate.run("configure-cli", "remove-cluster", "--cluster-id", self.cluster, check=True)
+        self.wrap("aws", "exit 255")
+        self.assertIn("might describe another cluster", self.collect(people=ADMIN).stderr)
+        self.assertEqual((self.files(), self.load("lists/gaps.json")), (before, gaps))
+        self.wrap("aws", "")
+        self.assertGap(self.collect("--region eu-west-1 lists", ADMIN), f"{self.cluster}/keys.json: can't list")
+        self.assertEqual({each["cluster-id"]: (each["keys"], each["complete"]) for each in self.twin()["clusters"]},
+                         {self.cluster: (4, False), other: (0, True)})
 
     @lab.exhaustive
     def test_cluster_collected_without_an_id_is_identified_among_others(self):
