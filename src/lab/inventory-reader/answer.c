@@ -171,27 +171,36 @@ static void parse_user_list(struct reader_source *source, const struct json *dat
 {
 	struct listed_cluster *cluster = reader_source_cluster(source);
 	bool is_complete = reader_first_item(data, "users") != NULL;
+	struct reader_list list = {READER_USER_LIST, source->path};
 
 	for (const struct json *at = reader_first_item(data, "users"); at; at = json_next(at)) {
 		is_complete = is_complete && has(at, "username") && has(at, "role");
+		list.count +=
+		    strcmp(json_text(at, "role"), user_role_name(ROLE_APPLIANCE_USER)) != 0;
 		/* parse_entry() reports an incomplete user only if it recognizes the entry. */
 		if (cluster && json_type_of(at) == JSON_OBJECT && find_entry(at) < 0)
 			report_incomplete_user(source->saved, cluster, at);
 	}
-	if (cluster && (has(data, READER_TRUNCATED_MEMBER) || !reader_first_item(data, "users")))
+	if (cluster && (has(data, READER_TRUNCATED_MEMBER) || !reader_first_item(data, "users"))) {
 		cluster->evidence->users_are_truncated = true;
-	else if (cluster && is_complete)
+	} else if (cluster && is_complete) {
 		cluster->evidence->has_users = true;
+		reader_record_list(source->saved, cluster, &list);
+	}
 }
 
 static void parse_anchor_list(struct reader_source *source, const struct json *data)
 {
 	struct listed_cluster *cluster = reader_source_cluster(source);
+	const struct reader_list list = {
+	    READER_ANCHOR_LIST, source->path, json_count(json_member(data, "trust_anchors"))};
 
-	if (cluster && has(data, READER_TRUNCATED_MEMBER))
+	if (cluster && has(data, READER_TRUNCATED_MEMBER)) {
 		cluster->evidence->anchors_are_truncated = true;
-	else if (cluster && !reader_first_item(data, "trust_anchors"))
-		cluster->evidence->has_anchors = true;
+	} else if (cluster) {
+		cluster->evidence->has_anchors |= list.count == 0;
+		reader_record_list(source->saved, cluster, &list);
+	}
 }
 
 static void parse_paging(

@@ -64,7 +64,9 @@ struct reader_page *reader_add_page(
 	*page = (struct reader_page){.path = source->path,
 	    .total = total,
 	    .is_last = true,
-	    .is_filtered = source->is_filtered};
+	    .is_filtered = source->is_filtered,
+	    .has_command = source->list_commands == 1};
+	source->list_commands = 0;
 	memcpy(page->login, source->login, sizeof(page->login));
 	return page;
 }
@@ -310,33 +312,55 @@ static void check_unnamed_page(struct census *census, const struct reader_page *
 	}
 }
 
-/*
- * Checks that a user's complete key list contains every key that other files show as visible to
- * that user. If it doesn't, the files were saved at different times. This is reported as a problem,
- * because merging the files could bring back deleted keys.
- */
+/* Checks that a page from scripts/collect has every known key of the users who listed it. */
 static void check_listers(const struct census *census, const struct reader_page *page)
 {
 	const struct listed_cluster *cluster = census->cluster;
-	const bool lacks_public_key = page->count - census->all.on_page < census->public_keys;
 
-	if (page->count < page->total)
+	if (page->count < page->total || page->count == cluster->n_keys)
 		return;
 	for (size_t i = 0; i < page->n_listers; i++) {
 		const struct listed_user *user =
 		    reader_find_user(cluster, cluster->evidence->listed_by[page->first_lister + i]);
-		const struct user_tally *tally = user ? find_tally(census, user->name) : NULL;
 
-		if (!tally || user->role != ROLE_CRYPTO_USER ||
-		    (tally->on_page >= tally->visible && !lacks_public_key))
-			continue;
-		reader_gap(census->saved, cluster, page->path,
-		    "this file lists the keys of user %s, but some keys that appear in another "
-		    "file are missing from it. The two files were probably saved at different "
-		    "times. Remove the older file from the inventory",
-		    user->name);
-		return;
+		if (user && !reader_compare_key_list(census->saved, cluster, page, user, false))
+			return;
 	}
+}
+
+/* Among the crypto users who could have listed this page, returns the one who sees the fewest keys.
+ */
+static const struct user_tally *narrowest_lister(const struct census *census)
+{
+	const struct user_tally *narrowest = NULL;
+
+	for (size_t i = 0; i < census->cluster->n_users; i++) {
+		if (sees_page(census, i) &&
+		    (!narrowest || census->users[i].visible < narrowest->visible))
+			narrowest = &census->users[i];
+	}
+	return narrowest;
+}
+
+/*
+ * Checks that a manually saved key list has every known key of its user. Without its command line,
+ * a short list proves nothing, because it may have had a filter.
+ */
+static void check_unfiltered_page(
+    const struct census *census, const struct reader_page *page, const struct user_tally *lister)
+{
+	const struct listed_cluster *cluster = census->cluster;
+
+	if (!page->has_command || page->is_filtered || page->is_merged || !page->is_last)
+		return;
+	if (!lister && (page->is_verbose || census->all.on_page > 0))
+		lister = narrowest_lister(census);
+	if (lister == &census->all)
+		reader_compare_key_list(census->saved, cluster, page, named_user(cluster, page),
+		    census->all.on_page > 0);
+	else if (lister && page->total < known_keys(census, lister))
+		reader_compare_key_list(
+		    census->saved, cluster, page, &cluster->users[lister - census->users], false);
 }
 
 static void check_page(struct census *census, const struct reader_page *page)
@@ -346,6 +370,7 @@ static void check_page(struct census *census, const struct reader_page *page)
 	count_page(census, page);
 	check_listers(census, page);
 	lister = named_lister(census, page);
+	check_unfiltered_page(census, page, lister);
 	if (page->is_merged || lister == &census->all)
 		check_common_page(census, page);
 	else if (!lister)

@@ -34,6 +34,8 @@ struct reader_evidence {
 	unsigned quorum_services; /* Bit mask of the services whose quorum value is known. */
 	struct reader_page *pages;
 	size_t n_pages;
+	struct reader_list *lists;
+	size_t n_lists;
 	const char **listed_by; /* Names of the users whose key lists are known to be complete. */
 	size_t n_listed_by;
 	/*

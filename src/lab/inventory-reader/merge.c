@@ -74,7 +74,7 @@ void reader_merge_keys(struct listed_cluster *cluster)
 			cluster->keys[kept++] = key;
 			continue;
 		}
-		if (!key.refusal && !agree(best, &key))
+		if (key.has_conflict || (!key.refusal && !agree(best, &key)))
 			best->has_conflict = true;
 		best->is_inconsistent = best->is_inconsistent || key.is_inconsistent;
 		/* A user who can't log in to every HSM doesn't see every copy of the key. */

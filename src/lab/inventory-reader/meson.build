@@ -5,6 +5,7 @@ sources = files(
   'clones.c',
   'cluster.c',
   'collected.c',
+  'contradictions.c',
   'count.c',
   'directory.c',
   'encoding.c',

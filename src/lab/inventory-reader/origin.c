@@ -47,10 +47,14 @@ bool reader_is_cluster_id(const char *text, size_t len)
 static void read_filter(struct reader_source *source, const char *line)
 {
 	const char *options = source->command_continues ? line : strstr(line, "key list");
+	const char *find_key = strstr(line, "findKey");
 
-	if ((options && !source->command_continues) || strstr(line, "findKey"))
+	if ((options && !source->command_continues) || find_key) {
 		source->is_filtered = false;
-	if ((options && strstr(options, "--filter")) || strstr(line, "findKey -"))
+		source->list_commands++;
+	}
+	if ((options && strstr(options, "--filter")) ||
+	    (find_key && *reader_skip_blanks(find_key + strlen("findKey")) == '-'))
 		source->is_filtered = true;
 	source->command_continues = options && line[0] != '\0' && line[strlen(line) - 1] == '\\';
 }

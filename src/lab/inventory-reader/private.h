@@ -25,6 +25,8 @@ struct reader_page {
 	uint64_t *references;
 	size_t count;
 	bool is_last, is_verbose, is_filtered;
+	/* True if the page follows its own command line, which would show any filter. */
+	bool has_command;
 	/* True if scripts/collect merged several users' 'key list' output into this page. */
 	bool is_merged;
 	/*
@@ -37,6 +39,15 @@ struct reader_page {
 	 * the 'n_listers' entries of evidence->listed_by that start at 'first_lister'.
 	 */
 	size_t first_lister, n_listers;
+};
+
+/* A complete list of users or trust anchors. */
+struct reader_list {
+	enum { READER_USER_LIST, READER_ANCHOR_LIST } kind;
+	const char *path;
+	size_t count; /* Number of entries, not counting the appliance user. */
+	uint64_t
+	    server; /* The bit of the HSM that the list describes, or 0 for the whole cluster. */
 };
 
 /* Tracks the pagination of one AWS API operation's output. */
@@ -68,6 +79,7 @@ struct inventory_reader {
 	bool clusters_only;
 	regex_t prefixes;
 	struct reader_paging clusters, backups;
+	uint64_t sdk3_queries; /* Number of findAllKeys commands whose arguments are unknown. */
 };
 
 /* The parser's state for the file that is being read. */
@@ -96,6 +108,8 @@ struct reader_source {
 	char login[USERNAME_MAX + 1];
 	char cluster_id[RESOURCE_ID_MAX + 1], session_cluster_id[RESOURCE_ID_MAX + 1];
 	bool is_filtered, command_continues;
+	/* Number of 'key list' and findKey command lines since the last page of output. */
+	size_t list_commands;
 	struct sdk3_parser *sdk3;
 	/* Accumulates the key references of a long list that is parsed in chunks. */
 	struct reader_page parts;
@@ -263,10 +277,23 @@ struct reader_page *reader_add_page(
 void reader_page_add_key(
     struct saved_inventory *saved, struct reader_page *page, uint64_t reference);
 
+/* Saves a copy of 'list' for reader_compare_lists(). */
+void reader_record_list(struct saved_inventory *saved, const struct listed_cluster *cluster,
+    const struct reader_list *list);
+/*
+ * Checks that a user's unfiltered key list has every key that the user can see. If it doesn't,
+ * reports a gap, marks the missing keys as conflicting, and returns false. Set 'sees_all' if the
+ * user is an admin who is known to see all keys. Call this function after reader_merge_keys().
+ */
+bool reader_compare_key_list(struct saved_inventory *saved, const struct listed_cluster *cluster,
+    const struct reader_page *page, const struct listed_user *user, bool sees_all);
+
 /*
  * The remaining functions run after all files have been read, in the order of their declarations.
  */
 
+/* Reports each complete list that is missing a user or trust anchor of another list. */
+void reader_compare_lists(struct saved_inventory *saved, const struct listed_cluster *cluster);
 /* Sorts the keys by reference, and keeps only the most complete description of each key. */
 void reader_merge_keys(struct listed_cluster *cluster);
 /* Fills in default values for missing settings and users, and adds a note for each assumption. */

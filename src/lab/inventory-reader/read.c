@@ -40,6 +40,7 @@ static void finish(const struct inventory_reader *reader)
 	for (size_t i = 0; i < saved->n_clusters && !saved->pool.failed; i++) {
 		struct listed_cluster *cluster = &saved->clusters[i];
 
+		reader_compare_lists(saved, cluster);
 		sdk3_compare_servers(cluster);
 		sdk3_make_keys(saved, cluster);
 		reader_merge_keys(cluster);

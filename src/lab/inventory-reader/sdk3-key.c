@@ -4,6 +4,7 @@
  */
 #include "lab/inventory-reader/sdk3.h"
 
+#include "base/array.h"
 #include "base/utf8.h"
 #include "json/json.h"
 
@@ -16,7 +17,7 @@ struct facts {
 	const struct sdk3_response *info; /* The getKeyInfo response, or NULL. */
 	/* The unparsed attribute values. Missing values are NULL. */
 	const char *values[ATTR_COUNT];
-	bool has_conflict, is_owner_listed;
+	bool has_conflict, is_partial, is_owner_listed;
 };
 
 /* Returns the name of the crypto user with this ID, or an empty string if there is none. */
@@ -48,6 +49,21 @@ static int by_number(const void *a, const void *b)
 		 other = ((const struct sdk3_response *)b)->subject.number;
 
 	return (one > other) - (one < other);
+}
+
+static int by_query(const void *a, const void *b)
+{
+	return COMPARE(
+	    ((const struct sdk3_response *)a)->query, ((const struct sdk3_response *)b)->query);
+}
+
+/* Sorts key lists before their handles, and the handles by number. */
+static int by_kind_and_number(const void *a, const void *b)
+{
+	const int order = COMPARE(
+	    ((const struct sdk3_response *)a)->kind, ((const struct sdk3_response *)b)->kind);
+
+	return order != 0 ? order : by_number(a, b);
 }
 
 /* Sorts the responses, and calls visit() for each group of responses that compare as equal. */
@@ -140,8 +156,34 @@ static void expand_list(
 
 		entry->kind = SDK3_HANDLE;
 		entry->subject.number = handle;
+		entry->server = list.server;
+		entry->query = list.query;
 		entry->is_owner_listed = is_complete && starts_with(at, "(o");
 		entry->owner = starts_with(at, "(o)") ? list.subject.number : 0;
+	}
+}
+
+/* Marks the handles that are missing from some of the responses to the same findAllKeys command. */
+static void compare_key_lists(struct saved_inventory *saved UNUSED,
+    struct listed_cluster *cluster UNUSED, struct sdk3_response *responses, size_t count)
+{
+	size_t n_lists = 0;
+
+	if (responses->query == 0)
+		return;
+	qsort(responses, count, sizeof(*responses), by_kind_and_number);
+	while (n_lists < count && responses[n_lists].kind != SDK3_HANDLE)
+		n_lists++;
+	for (size_t first = n_lists, end = first; first < count; first = end) {
+		uint64_t servers = 0;
+		size_t lists_of_servers = 0;
+
+		while (end < count && by_number(&responses[first], &responses[end]) == 0)
+			servers |= responses[end++].server;
+		for (size_t i = 0; i < n_lists; i++)
+			lists_of_servers += (responses[i].server & servers) != 0;
+		responses[first].is_partial = lists_of_servers < n_lists;
+		responses[first].has_conflict = end - first < lists_of_servers;
 	}
 }
 
@@ -173,6 +215,8 @@ static void gather(struct facts *facts, const struct sdk3_response *response)
 	const struct sdk3_response *info = facts->info;
 
 	facts->handle = response->subject.number;
+	facts->is_partial = facts->is_partial || response->is_partial;
+	facts->has_conflict = facts->has_conflict || response->has_conflict;
 	facts->is_owner_listed = facts->is_owner_listed || response->is_owner_listed;
 	if (response->owner > 0 && !info)
 		facts->owner = response->owner;
@@ -330,6 +374,8 @@ static void make_key(struct saved_inventory *saved, struct listed_cluster *clust
 	if (facts.is_owner_listed)
 		mark_listed(saved, cluster, facts.owner);
 	key->has_conflict = facts.has_conflict;
+	if (facts.is_partial)
+		key->is_partial = key->is_inconsistent = true;
 	if (!facts.values[ATTR_KEY_TYPE])
 		key->refusal =
 		    "the inventory is missing the key's attributes. Run getAttribute with "
@@ -360,5 +406,6 @@ void sdk3_make_keys(struct saved_inventory *saved, struct listed_cluster *cluste
 		if (response->kind == SDK3_FOUND_KEYS || response->kind == SDK3_USER_KEYS)
 			expand_list(saved, cluster, *response);
 	}
+	each_group(saved, cluster, by_query, compare_key_lists);
 	each_group(saved, cluster, by_number, make_key);
 }

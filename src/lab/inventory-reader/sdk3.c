@@ -145,8 +145,12 @@ static void end_users(struct saved_inventory *saved, const struct listed_cluster
 	 * Count this HSM only if its user list is complete. A truncated list doesn't prove that a
 	 * user is missing.
 	 */
-	if (parser->users >= count)
-		evidence->sdk3_servers |= parser->server;
+	if (parser->users < count || parser->response.server == 0)
+		return;
+	evidence->sdk3_servers |= parser->response.server;
+	reader_record_list(saved, cluster,
+	    &(struct reader_list){READER_USER_LIST, parser->response.path,
+		parser->users - parser->appliance_users, parser->response.server});
 }
 
 void sdk3_compare_servers(struct listed_cluster *cluster)
@@ -182,8 +186,10 @@ void sdk3_end_response(struct reader_source *source)
 	end_value(source);
 	if (bytes_failed(&response->numbers))
 		source->saved->pool.failed = true;
-	if (parser->users + sdk3_count_numbers(bytes_text(&response->numbers)) < response->count)
+	if (parser->users + sdk3_count_numbers(bytes_text(&response->numbers)) < response->count) {
 		reader_report(source, FINDING_SHORT_LIST, parser->line);
+		response->query = 0; /* A truncated list doesn't prove that a key is missing. */
+	}
 	if (cluster && response->kind == SDK3_FOUND_KEYS)
 		add_page(source, cluster, response);
 	if (cluster && response->kind == SDK3_USERS)
@@ -196,7 +202,7 @@ void sdk3_end_response(struct reader_source *source)
 	else
 		response_done(response);
 	*response = (struct sdk3_response){0};
-	parser->users = 0;
+	parser->users = parser->appliance_users = 0;
 }
 
 static struct sdk3_response *begin_response(
@@ -206,8 +212,12 @@ static struct sdk3_response *begin_response(
 
 	sdk3_end_response(source);
 	parser->line = line;
-	parser->response =
-	    (struct sdk3_response){.kind = kind, .subject = parser->subject, .path = source->path};
+	parser->response = (struct sdk3_response){.kind = kind,
+	    .subject = parser->subject,
+	    .path = source->path,
+	    .server = parser->next_server};
+	parser->next_server = 0;
+	parser->commands = 0;
 	if (parser->subject.file[0] == '\0')
 		copy_file_name(source->path, &parser->response.subject);
 	return &parser->response;
@@ -264,6 +274,7 @@ static void read_command_at(
 			continue;
 		sdk3_end_response(source);
 		*subject = read_arguments(words, at + 1, commands[i].file);
+		source->sdk3->commands++;
 		if (subject->number > 0 && subject->file[0] != '\0')
 			begin_response(source, SDK3_OUTPUT, line);
 	}
@@ -289,12 +300,14 @@ static bool read_user_row(struct reader_source *source, const char *row)
 	    .quorum = strcmp(word[3], "YES") == 0,
 	    .failures = (unsigned)number_of(word[4]),
 	    .fewest_failures = (unsigned)number_of(word[4]),
-	    .servers = source->sdk3->server,
+	    .servers = source->sdk3->response.server,
 	    .mfa = strcmp(word[5], "YES") == 0};
 	if (user.id == 0 || (!user.mfa && strcmp(word[5], "NO") != 0))
 		return false;
 	cluster = find_cluster(source);
-	if (cluster && strcmp(word[1], "AU") != 0)
+	if (strcmp(word[1], "AU") == 0)
+		source->sdk3->appliance_users++;
+	else if (cluster)
 		reader_add_user(source->saved, cluster, word[2], &user);
 	source->sdk3->users++;
 	return true;
@@ -458,18 +471,39 @@ static void read_m_value(struct reader_source *source, uint64_t service, const c
 		    service == QUORUM_SERVICE ? QUORUM_QUORUM : QUORUM_USER, value);
 }
 
+/*
+ * Begins one HSM's response to findAllKeys. The HSMs respond to a command in ascending order. The
+ * responses to different commands are comparable only if each follows its own command line, which
+ * names the user. Other commands get numbers that are too large to be derived from a user ID.
+ */
+static void begin_user_keys(struct reader_source *source, uint64_t count, size_t line)
+{
+	struct sdk3_parser *parser = source->sdk3;
+	const struct sdk3_subject *subject = &parser->subject;
+	struct sdk3_response *response;
+
+	if (parser->commands == 1 && (subject->number > 0 || subject->is_all_users))
+		parser->last_query = subject->number + 1;
+	else if (parser->commands > 0 || parser->last_server == 0 ||
+		 parser->next_server <= parser->last_server)
+		parser->last_query = UINT64_MAX - source->reader->sdk3_queries++;
+	parser->last_server = parser->next_server;
+	response = begin_response(source, SDK3_USER_KEYS, line);
+	response->count = count;
+	response->query = response->server != 0 ? parser->last_query : 0;
+}
+
 static bool read_first_line(struct reader_source *source, const char *text, size_t line)
 {
 	uint64_t number;
 
-	if (read_heading(text, "Users on server", &number)) {
+	if (read_heading(text, "Users on server", &number) ||
+	    read_heading(text, "Keys on server", &number)) {
 		source->sdk3->next_server = number < SERVERS_MAX ? UINT64_C(1) << number : 0;
 	} else if (read_heading(text, "Number of users found", &number)) {
 		begin_response(source, SDK3_USERS, line)->count = number;
-		source->sdk3->server = source->sdk3->next_server;
-		source->sdk3->next_server = 0;
 	} else if (read_heading(text, "Number of keys found", &number)) {
-		begin_response(source, SDK3_USER_KEYS, line)->count = number;
+		begin_user_keys(source, number, line);
 	} else if (read_heading(text, "Total number of keys present", &number)) {
 		begin_response(source, SDK3_FOUND_KEYS, line)->count = number;
 	} else if (read_heading(text, "Owned by user", &number)) {

@@ -37,6 +37,18 @@ struct sdk3_response {
 	enum sdk3_kind kind;
 	struct sdk3_subject subject;
 	const char *path;
+	uint64_t
+	    server; /* A mask with the bit of the HSM that sent a list, or 0 if it is unknown. */
+	/*
+	 * findAllKeys responses have the same nonzero number if they should have the same keys. The
+	 * handles of a complete list inherit this field and 'server'.
+	 */
+	uint64_t query;
+	/*
+	 * For a handle, 'is_partial' is true if another HSM doesn't have the key. 'has_conflict' is
+	 * true if one HSM's lists disagree about it.
+	 */
+	bool is_partial, has_conflict;
 	uint64_t count; /* Number of users or keys, according to the response's heading. */
 	/* The key handles, or the IDs of the users that share a key, as unparsed text. */
 	struct bytes numbers;
@@ -57,12 +69,11 @@ struct sdk3_parser {
 	struct sdk3_response response; /* The response that is being parsed. */
 	size_t line;                   /* Line number at which the response began. */
 	size_t users;                  /* Number of listUsers rows that have been read. */
-	/*
-	 * 'server' identifies the HSM that sent the current listUsers response, and 'next_server'
-	 * the HSM that sends the next one. Each is a mask with one bit set, or 0 if the HSM is
-	 * unknown.
-	 */
-	uint64_t next_server, server;
+	size_t appliance_users;        /* Number of those rows that describe the appliance user. */
+	uint64_t next_server;          /* The 'server' field for the next list of users or keys. */
+	uint64_t last_server,
+	    last_query;  /* These values come from the last findAllKeys response. */
+	size_t commands; /* Number of commands with a subject since the last response began. */
 	const char *attribute; /* Name of the attribute whose value is being read, or NULL. */
 	size_t value_lines;
 	/*

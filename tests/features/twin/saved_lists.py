@@ -109,12 +109,15 @@ class Lists(LabTest):
         uncounted = saving.LOSSY["jq-keys"][0](self.alice + self.bob)
         narrow, *admin_pages = (self.real.cli("key", "list", *words.split(), as_user=ADMIN).stdout for words in (
             "--filter attr.class=public-key", "--max-items 3", "--max-items 3 --starting-token 3"))
+        command = "$ cloudhsm-cli key list -v\n"
         gap = {"cluster-id": id_of("collect-gap"), "reason": "The list moved"}
         estate = self.check_ways({
             "pages": log(page[4], self.bob, page[0], page[2]),
             "overlapping": log(*page, self.bob),
             "folders": {**log(), "alice/keys": self.alice, "bob/2026/keys": self.bob},
             "also-filtered": log(filtered, listed(), self.alice, self.bob),
+            "with-commands": log(command, self.alice, filtered, command, self.bob, command, narrow),
+            "commands-first": log(command * 3, filtered, self.alice, self.bob),
             "also-admin": log(self.alice, self.admin, self.bob),
             "collect": log(merged(listed_by=["alice", "bob"]), '{"collect-gaps": []}'),
             "old-collect": log(merged()),
@@ -137,6 +140,7 @@ class Lists(LabTest):
                              "user alice"),
             "no-users": ({"log": self.alice + self.bob}, "'user list'"),
             "stale": (log(self.alice, self.bob.replace('"lent"', '"old"')), "the inventory files disagree"),
+            "later-list": (log(command, self.alice, self.bob, command, filtered), "at different times"),
             "collect-one": (log(merged(listed_by=["alice"])), "user bob"),
             "collect-gap": (log(merged(), json.dumps({"collect-gaps": [gap]})), "The list moved"),
         })
@@ -226,6 +230,33 @@ class Lists(LabTest):
         })
         estate.run("configure", "-a", description("other-ids", 7)["Hsms"][0]["EniIp"], check=True)
         self.assertRegex(estate.run("key_mgmt_util", "singlecmd", "listUsers").stdout, r" 9 +CU +bob")
+
+    def test_sdk3_key_lists_are_compared_for_each_hsm(self):
+        own, = (int(key["key-reference"], 16) for key in json.loads(self.bob)["data"]["matched_keys"]
+                if key["attributes"]["label"] == "own")
+        users = self.sdk3_session("cloudhsm_mgmt_util", "listUsers")
+        details = users + self.sdk3_session("cloudhsm_mgmt_util", f"loginHSM CU bob {PASSWORD}", f"getKeyInfo {own}",
+                                            f"getAttribute {own} 512")
+
+        def found(user, *counts):
+            return f"\naws-cloudhsm>findAllKeys {user} 0\n" + "".join(
+                f"Keys on server {server}(10.0.0.1):\nNumber of keys found {count}\n{str(own) * count}\n"
+                f"findAllKeys success on server {server}\n" for server, count in enumerate(counts))
+
+        ways = {"two-users": (found(3, 0, 0) + found(4, 1, 1), set()),
+                "piped": (re.sub("aws-cloudhsm>.*", "", found(3, 0, 0) + found(4, 1, 1)), set()),
+                "cut": (found(0, 1, 1).replace(str(own), "", 1), set()),
+                "first-hsm": (found(0, 1, 0), {"is inconsistent"}), "last-hsm": (found(4, 0, 1), {"is inconsistent"}),
+                "deleted-key": (found(0, 1, 1) + found(0, 0, 0), {"disagree about this key"}),
+                "deleted-user": (re.sub(".* CU  +alice.*", "", users).replace("found:4", "found:3"),
+                                 {"missing some users"})}
+        files = {f"{id_of(way)}/log": details + text for way, (text, _) in ways.items()}
+        files["clusters.json"] = {"Clusters": [description(way, number) for number, way in enumerate(ways)]}
+        differences = self.twin(files)[1].data["differences"]
+        for way, (_, expected) in ways.items():
+            reasons = " ".join(each["reason"] for each in differences if each.get("cluster-id") == id_of(way))
+            self.assertEqual(set(re.findall("is inconsistent|disagree about this key|missing some users", reasons)),
+                             expected, way)
 
     def test_late_sdk3(self):
         self.real.lab_command("set", "sdk3-dialect", "late")
