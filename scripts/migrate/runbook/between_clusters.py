@@ -12,6 +12,7 @@ from .configure import ClientSetup
 from .connection import ADMIN
 from .copying import CopyingRoute
 from .destination_checks import DestinationCheck
+from .earlier_copies import EarlierCopyCheck
 from .errors import Failure, Fatal, UsageError
 from .labels import check_labels
 from .new_cluster import CREATION_COMMANDS, NewCluster, Quotas, find_created_cluster, record_cluster_id
@@ -22,6 +23,7 @@ from .report import STDERR, Level
 from .results import Row
 from .route import Setup
 from .signatures import SignatureTest
+from .state import recorded_copies
 from .terms import Lines
 from .text import listing
 from .transfer import Transfer
@@ -245,5 +247,11 @@ class ClusterRoute(CopyingRoute):
         self._compare_protection()
         super().check_final_state()
         source_keys, destination_keys = self.final_keys(self.source), self.final_keys(self.destination)
-        if source_keys and destination_keys:  # A missing list is reported with the inventory.
+        if source_keys is None or destination_keys is None:
+            return  # A missing list is reported with the inventory.
+        if source_keys:
             check_labels(self.plan, source_keys, destination_keys, self.report)
+        recorded = recorded_copies(self.progress, self.options.mode, self.destination.id)
+        earlier = EarlierCopyCheck(self.plan, self.destination, source_keys, destination_keys, recorded, self.report,
+                                   self.source_check.compares_material)
+        self.earlier_copies = earlier.check([row.new_reference for row in self.results.rows.values()])

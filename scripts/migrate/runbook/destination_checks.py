@@ -187,7 +187,6 @@ class DestinationCheck:
                     row = self.results.rows.get(planned.key.reference)
                     if row and row.result == MIGRATED:
                         self._check_copy(row, planned.key, account.keys.get(row.new_reference))
-        self._check_copies_of_unmigrated_keys()
 
     def _has_user(self, name: str, role: str) -> bool:
         return self.destination.user(name).is_on_every_hsm and self.destination.user(name).role == role
@@ -247,15 +246,3 @@ class DestinationCheck:
             self.results.fail(row, f"The migrated key {row.new_reference} has changed on the destination "
                               f"({listing(differences_from_plan(planned, copy))}). Correct that key's attributes, and "
                               "run the same command again.")
-
-    def _check_copies_of_unmigrated_keys(self) -> None:
-        """Reports each key that can't be migrated, but that has an earlier copy with different attributes."""
-        for planned in self.plan.keys.values():
-            copy = self.destination.find_key(planned.earlier_copy) if planned.earlier_copy else None
-            # A key that the destination generated is a replacement with the same label, and not a copy.
-            if copy and copy.origin["local"] is not True and differences_from_plan(planned.key, copy):
-                self.report.fail("These keys were copied to the destination earlier, but their attributes differ from "
-                                 "the originals. Don't delete the copies, because the runbook can't copy the original "
-                                 "keys again. Correct the attributes of the copies, or exclude the original keys with "
-                                 "'localhsm plan --leave-key KEY'.",
-                                 f"{copy} ({listing(differences_from_plan(planned.key, copy))})")

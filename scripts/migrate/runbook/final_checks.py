@@ -27,6 +27,7 @@ from .text import printable
 from .values import Json
 
 COLLECT_SECONDS_PER_USER = 3600  # collect has the same limit for one user's key list.
+KMS_STATES_WITHOUT_MATERIAL = ("PendingImport", "PendingDeletion", "PendingReplicaDeletion")
 OWN_ENTRIES = {"source", "destination", "logins.json", OWNERSHIP_MARK}
 RUN_STARTED = time.monotonic()
 
@@ -110,6 +111,15 @@ class FinalInventory:
             except Failure:
                 self._keys[cluster.side] = None
         return self._keys[cluster.side]
+
+    def kms_keys_with_material(self, source: Cluster) -> set[str] | None:
+        """Returns the ARNs of the KMS keys that can count as copies, or None if collect didn't save the KMS keys."""
+        try:
+            entries = Json.load(self.directory / source.side / "kms-keys.json")["kms-keys"]["keys"].array()
+            return {entry["KeyMetadata"]["Arn"].text() for entry in entries
+                    if entry["KeyMetadata"]["KeyState"].text() not in KMS_STATES_WITHOUT_MATERIAL}
+        except Failure:
+            return None
 
     def _are_owners_excused(self, cluster: Cluster) -> bool:
         """A key with an unknown owner belongs to one of the users who couldn't list their keys."""

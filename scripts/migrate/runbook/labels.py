@@ -16,16 +16,22 @@ def searches(key: Key, label: str) -> list[tuple[str, str, str]]:
     return [(label, key.key_class, user) for user in users]
 
 
-def check_labels(plan: Plan, source_keys: Mapping[str, Key], destination_keys: Mapping[str, Key],
-                 report: Report) -> None:
-    """The keys are those of the final inventory."""
+def ambiguous_searches(source_keys: Mapping[str, Key],
+                       destination_keys: Mapping[str, Key]) -> set[tuple[str, str, str]]:
+    """Returns the searches that find several keys on the destination, and more than on the source."""
     before, after = (collections.Counter(search for key in keys.values() if key.key_class
                                          for search in searches(key, key.label))
                      for keys in (source_keys, destination_keys))
+    return {search for search, count in after.items() if count > max(before[search], 1)}
+
+
+def check_labels(plan: Plan, source_keys: Mapping[str, Key], destination_keys: Mapping[str, Key],
+                 report: Report) -> None:
+    """The keys are those of the final inventory."""
+    ambiguous = ambiguous_searches(source_keys, destination_keys)
     for planned in plan.keys.values():
         key, label = planned.key, planned.new_label or planned.key.label
-        if label and (planned.is_migrated or planned.earlier_copy) and any(
-                after[search] > max(before[search], 1) for search in searches(key, label)):
+        if label and planned.is_migrated and ambiguous.intersection(searches(key, label)):
             report.fail("The destination has additional keys with the same labels as these migrated keys. An "
                         "application that searches by label might use the wrong key. Change the labels of the "
                         "additional keys.", str(key))

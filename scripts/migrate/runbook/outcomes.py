@@ -5,10 +5,10 @@ from __future__ import annotations
 import collections
 import enum
 from dataclasses import dataclass
-from typing import Mapping
+from typing import Collection, Mapping
 
 from .connection import KMS_USER
-from .keys import Key, setting_differences
+from .keys import Key, differences_from_plan, setting_differences
 from .plan import Plan, PlannedKey
 from .results import (EARLIER_RUN, EQUAL_LISTS, FAILED, LABEL_ONLY, LEFT, MATERIAL_NOT_COMPARED, MIGRATED, PENDING,
                       UNVERIFIED, Results, Row)
@@ -26,6 +26,18 @@ class Outcome(enum.Enum):
 
 
 ROW_OUTCOMES = {FAILED: Outcome.FAILED, UNVERIFIED: Outcome.NOT_VERIFIED, PENDING: Outcome.PENDING}
+
+
+@dataclass(frozen=True)
+class EarlierCopy:
+    """What the final check found on the destination for a key that the plan doesn't migrate."""
+
+    outcome: Outcome
+    exists: bool = True
+
+
+def unmigrated_outcome(planned: PlannedKey) -> Outcome:
+    return Outcome.EXCLUDED if planned.is_excluded or not planned.method else Outcome.UNMOVABLE
 
 
 @dataclass
@@ -49,6 +61,8 @@ class KeyCounter:
     allow_new_keys: bool
     compares_material: bool  # False in a rehearsal whose dummy keys differ from the keys in the plan.
     unlisted_users: list[str]
+    earlier_copies: Mapping[str, EarlierCopy]
+    kms_keys_with_material: Collection[str] | None  # None if there is no final inventory of the KMS keys.
 
     def count(self) -> KeyCounts:
         counts = KeyCounts(collections.Counter(), 0, [])
@@ -73,14 +87,29 @@ class KeyCounter:
 
     def _has_copy(self, reference: str) -> bool:
         row, planned = self.results.rows.get(reference), self.plan.keys.get(reference)
+        if reference in self.earlier_copies:
+            return self.earlier_copies[reference].exists
+        if row and self.plan.kind == "kms":  # A row has an ARN even before the import.
+            return (row.result == MIGRATED if self.kms_keys_with_material is None else
+                    row.new_reference in self.kms_keys_with_material)
         return (bool(row and row.new_reference) or self._is_carried(reference)
-                or reference in self.results.imported_earlier
                 or bool(planned and planned.known_copy in self.destination_keys))
+
+    def _has_changed_in_place(self, planned: PlannedKey) -> bool:
+        current = self.destination_keys.get(planned.key.reference)
+        if self.plan.kind != "in-place" or not current or not current.key_type:
+            return False
+        return bool(differences_from_plan(planned.key, current)
+                    or self.compares_material and planned.key.has_other_material(current))
 
     def _outcome(self, key: Key) -> Outcome:
         row, planned = self.results.rows.get(key.reference), self.plan.keys.get(key.reference)
         if row and row.result != LEFT:
             return self._migrated(key, row) if row.result == MIGRATED else ROW_OUTCOMES[row.result]
+        if key.reference in self.earlier_copies:
+            return self.earlier_copies[key.reference].outcome
+        if planned and self._has_changed_in_place(planned):
+            return Outcome.EXCLUDED if planned.is_excluded else Outcome.FAILED
         if self._has_copy(key.reference) and not (planned and planned.method == "undecided"):
             return self._migrated(key, None)
         if planned and (planned.is_excluded or self.plan.kind != "in-place" and not planned.is_unseen):
@@ -92,18 +121,14 @@ class KeyCounter:
         return Outcome.EXCLUDED if self.allow_new_keys and not planned else Outcome.FAILED
 
     def _not_migrated(self, planned: PlannedKey) -> Outcome:
-        if planned.is_excluded or not planned.method:
-            return Outcome.EXCLUDED
         is_undecided = planned.method == "undecided" and planned.key.reference in self.source_keys
-        return Outcome.FAILED if is_undecided else Outcome.UNMOVABLE
+        return Outcome.FAILED if is_undecided and not planned.is_excluded else unmigrated_outcome(planned)
 
     def _migrated(self, key: Key, row: Row | None) -> Outcome:
         """Unless the runbook compared the key material, only a public key or a key check value verifies a key."""
         listed = self.source_keys.get(key.reference, key)
         if row and not (self.keeps_references and row.proof in (EQUAL_LISTS, EARLIER_RUN)):
             is_verified = row.proof != LABEL_ONLY
-        elif self.plan.kind == "kms":
-            is_verified = listed.has_public_key
         elif row:
             is_verified = listed.has_fingerprint and row.detail != MATERIAL_NOT_COMPARED
         else:
@@ -120,4 +145,6 @@ class KeyCounter:
             return "AWS KMS shows no key check value for a secret key."
         if not listed.has_fingerprint:
             return "The key list shows neither a public key nor a key check value for this key."
+        if key.reference in self.earlier_copies:
+            return "The key list shows neither a public key nor a key check value for this key's copy."
         return MATERIAL_NOT_COMPARED

@@ -56,8 +56,9 @@ class PlannedKey:
     new_label: str  # The label for the copy of a key that has none.
     is_excluded: bool  # True if the user excluded the key, as with 'localhsm plan --leave-key'.
     is_unseen: bool  # True if the inventory showed that the key exists, but not its attributes.
-    earlier_copy: str  # For a key that can't be migrated, the reference of a copy that the destination already has.
+    is_unmovable: bool  # True if the key can't be migrated, and the user didn't exclude it.
     known_copy: str  # The reference of any copy that the plan found on the destination.
+    possible_copy: str  # The reference of a key on the destination that the plan couldn't confirm to be a copy.
     kms_spec: str
     kms_usage: str
     private_key: str  # For a public key that is migrated to KMS, the reference of its private key.
@@ -65,6 +66,11 @@ class PlannedKey:
     @property
     def is_migrated(self) -> bool:
         return bool(self.method) and self.method not in NOT_MIGRATED
+
+    @property
+    def is_waived(self) -> bool:
+        """True if the key is excluded, is outside the plan's filter, or can't be migrated."""
+        return not self.is_migrated and self.method != "undecided" and not self.is_unseen
 
 
 @dataclass(frozen=True)
@@ -152,7 +158,6 @@ def read_user(entry: Json) -> PlannedUser:
 def read_key(entry: Json, is_plan_complete: bool) -> PlannedKey:
     method, has_waiver = name(entry["route"]), entry["waiver"].is_set
     is_unseen = entry["unseen"].is_set or not (entry["owner"].exists or is_plan_complete)
-    copy = name(entry["destination-reference"]) or name(entry["may-be-same-as"])
     planned = PlannedKey(
         key=key_from_plan(entry),
         method=method,
@@ -161,8 +166,9 @@ def read_key(entry: Json, is_plan_complete: bool) -> PlannedKey:
         new_label=entry["new-label"].text_or(""),
         is_excluded=entry["waiver"].scalar() == "user",
         is_unseen=is_unseen and not method and not has_waiver,
-        earlier_copy=copy if method in ("rotate", "stays") and not has_waiver else "",
+        is_unmovable=method in ("rotate", "stays") and not has_waiver,
         known_copy=name(entry["destination-reference"]),
+        possible_copy=name(entry["may-be-same-as"]),
         kms_spec=name(entry["key-spec"]),
         kms_usage=name(entry["key-usage"]),
         private_key=name(entry["private-key"]))

@@ -95,7 +95,6 @@ class Results:
         self.copies: list[Path] = []  # The files that keep this run's results after the next run replaces self.path.
         self.rows = {reference: first_row(plan, planned) for reference, planned in plan.keys.items() if planned.method}
         self.unplanned: dict[str, Row] = {}  # The source's keys that are newer than the plan.
-        self.imported_earlier: set[str] = set()  # Keys that can't be migrated any more, but that KMS already has.
         self.keys_to_migrate = len(self.having(PENDING))
         self._plan = plan
         self._exported: dict[object, dict[str, Row]] = collections.defaultdict(dict)  # By kind and reference.

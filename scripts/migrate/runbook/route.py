@@ -27,7 +27,7 @@ from .kept_options import KeptOptions
 from .keys import Key
 from .ledger import Ledger
 from .options import Options
-from .outcomes import KeyCounter, KeyCounts
+from .outcomes import EarlierCopy, KeyCounter, KeyCounts
 from .plan import Plan
 from .preflight import check_aws_commands, check_iam_actions, check_read_permission, check_source_identity
 from .rehearsal import notice_loaded_snapshot
@@ -95,6 +95,7 @@ class BaseRoute(abc.ABC):
         self.source_check = SourceCheck(self.source, self.plan, self.results, self.client, self.report,
                                         self.options.allow_new_keys)
         self.inventory: FinalInventory | None = None  # Set when the final check begins.
+        self.earlier_copies: dict[str, EarlierCopy] = {}  # Set by the final check, by the original's reference.
         self._caller_arn, self._code_digest = setup.caller_arn, setup.code_digest
         self._plan_text = self.plan.path.read_bytes()
 
@@ -377,4 +378,5 @@ class BaseRoute(abc.ABC):
         destination_keys = None if self.plan.kind == "kms" else self.final_keys(self.clusters()[-1])
         return KeyCounter(self.plan, self.results, source_keys, destination_keys or {}, self.keeps_references,
                           self.options.allow_new_keys, self.source_check.compares_material,
-                          self.source_check.unlisted_users).count()
+                          self.source_check.unlisted_users, self.earlier_copies,
+                          self.inventory.kms_keys_with_material(self.source) if self.inventory else None).count()

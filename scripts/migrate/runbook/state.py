@@ -1,7 +1,8 @@
 """The directory DIR/state: the lock, the saved progress, and the record of rejected passwords.
 
 Released versions wrote the same files, and a new version must be able to finish their interrupted runs. Don't change
-the file names, their formats, or the way that the marker is computed.
+the file names, their formats, or the way that the marker is computed. "localhsm verify" reads the files of
+SavedKeys.
 """
 
 from __future__ import annotations
@@ -208,7 +209,7 @@ class SavedKey:
 class SavedKeys:
     """The copies that earlier runs created. Each destination has its own file, because key references aren't unique."""
 
-    def __init__(self, progress: Progress, destination: str) -> None:
+    def __init__(self, progress: Records, destination: str) -> None:
         self._progress = progress
         self._name = f"keys-{destination}"
         matches = [re.fullmatch(r"(0x\S+) (\S+) ?(.*)", line) for line in progress.lines(self._name)]
@@ -222,6 +223,15 @@ class SavedKeys:
     def was_verified(self, reference: str, new_reference: str) -> bool:
         saved = self.by_reference.get(reference)
         return saved is not None and saved.new_reference == new_reference and bool(saved.proof)
+
+
+def recorded_copies(progress: Progress, mode: str, destination: str) -> dict[str, list[str]]:
+    """Maps the references of keys to those of their copies, for every plan that has run in the directory."""
+    copies: dict[str, list[str]] = {}
+    for directory in sorted(filter(Path.is_dir, progress.shared.directory.glob(f"{mode}-*"))):
+        for copy, original in SavedKeys(Records(directory, is_read_only=True), destination).original_of.items():
+            copies.setdefault(original, []).append(copy)
+    return copies
 
 
 class RejectedPasswords:

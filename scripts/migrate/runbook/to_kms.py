@@ -38,6 +38,8 @@ from .gate import Precondition
 from .keys import Key
 from .kms_keys import KmsKey, KmsKeys, has_code, is_throttled, read_kms_key
 from .ledger import key_item
+from .outcomes import EarlierCopy, Outcome, unmigrated_outcome
+from .plan import PlannedKey
 from .preflight import check_read_permission
 from .report import Level
 from .results import EARLIER_RUN, EARLIER_SECOND_IMPORT, MIGRATED, PENDING, PUBLIC_KEY, SECOND_IMPORT, Row
@@ -412,21 +414,29 @@ class Route(CopyingRoute):
                                  f"{self.plan.keys[reference].key}: {ours.arn} and {kms_key.arn}")
 
     def _check_earlier_imports(self, kms_keys: Sequence[KmsKey]) -> None:
-        """Reports unusable KMS keys that earlier plans created for keys that can no longer be migrated."""
+        """Checks the KMS keys that earlier plans created for keys that the current plan doesn't migrate."""
         imports: dict[str, list[KmsKey]] = {}
         for kms_key in kms_keys:
             if not kms_key.is_pending_deletion:
                 imports.setdefault(self._kms_keys.original_of(kms_key), []).append(kms_key)
         for reference, copies in imports.items():
             planned = self.plan.keys.get(reference)
-            if not planned or planned.method not in ("rotate", "stays") or planned.is_excluded:
-                continue
-            if any(copy.state == "Enabled" for copy in copies):
-                self.results.imported_earlier.add(reference)
-            else:
-                self.report.fail("An earlier run tried to import these keys into AWS KMS, but the resulting KMS keys "
-                                 "aren't usable. The runbook can't repeat the import, because the current plan says "
-                                 "that the source keys can't be migrated. "
-                                 "If one of the KMS keys is disabled, enable it instead of deleting it. A KMS "
-                                 "key in the PendingImport state has no material, so you can schedule its deletion.",
-                                 f"{planned.key}: {copies[-1].arn} is {copies[-1].state}")
+            if planned and planned.is_waived:
+                best = max(copies, key=lambda copy: (copy.state == "Enabled", copy.state != "PendingImport"))
+                self.earlier_copies[reference] = self._judge_earlier_import(planned, best)
+
+    def _judge_earlier_import(self, planned: PlannedKey, copy: KmsKey) -> EarlierCopy:
+        if copy.state == "Enabled" and not copy.valid_to:
+            return EarlierCopy(Outcome.VERIFIED if planned.key.has_public_key else Outcome.NOT_VERIFIED)
+        subject = (f"{planned.key}: the material of {copy.arn} expires" if copy.state == "Enabled" else
+                   f"{planned.key}: {copy.arn} is {copy.state}")
+        if not planned.is_unmovable or planned.key.reference not in (self.final_keys(self.source) or {}):
+            self.report.note("The plan doesn't migrate these keys, and their existing KMS keys don't count as "
+                             "migrated.", subject)
+            return EarlierCopy(unmigrated_outcome(planned), exists=copy.state != "PendingImport")
+        self.report.fail("An earlier run tried to import these keys into AWS KMS, but the resulting KMS keys aren't "
+                         "usable, or will expire. The runbook can't repeat the import, because the current plan says "
+                         "that the source keys can't be migrated. If one of the KMS keys is disabled, enable it "
+                         "instead of deleting it. A KMS key in the PendingImport state has no material, so you can "
+                         "schedule its deletion.", subject)
+        return EarlierCopy(Outcome.FAILED, exists=copy.state != "PendingImport")

@@ -24,7 +24,7 @@ static const char kms_user_note[] =
 /* Counts the keys that have each type of problem, so that each problem is reported only once. */
 struct tally {
 	size_t unlisted_keys, uncompared, failed_comparison, replaced, unfinished, inconsistent,
-	    inexact_labels;
+	    inexact_labels, different_copies, lost_copies;
 	/*
 	 * A bit mask of the key attributes that should be verified, but weren't collected from the
 	 * destination cluster.
@@ -76,6 +76,32 @@ static bool is_superseded(const struct migration_plan *plan, const struct planne
 }
 
 /*
+ * A key that the plan doesn't migrate can change without making the plan outdated. Its copy is
+ * therefore compared with the key as it is now on the source.
+ */
+static void follow_source(struct planned_key *key)
+{
+	struct key_record current = *key->on_source;
+
+	key_record_fill_unknown(&current, &key->wanted, ALL_FACTS);
+	if (key_differences(&key->wanted, &current, KIND_FACTS | MATERIAL_FACTS) == 0)
+		key->wanted = current;
+}
+
+/* Adjusts the expected attributes if the key's copy was created by wrapping or importing. */
+static void allow_for_wrapping(struct verification *verification, struct planned_key *key)
+{
+	if (verify_keeps_reference(&verification->plan, key))
+		return;
+	key->wanted.known &= ~ORIGIN_FACTS;
+	if (key->new_label)
+		key_record_set_label(&key->wanted, key->new_label);
+	else if (key->earlier_copy != 0 && key->wanted.label[0] == '\0')
+		key_record_set_label(
+		    &key->wanted, verify_reference(verification, key->facts.reference));
+}
+
+/*
  * Determines the attributes that the key's copy should have. They come from the migration plan, and
  * any that the plan omits come from the current key on the source cluster.
  */
@@ -97,14 +123,9 @@ static void prepare(struct verification *verification, struct planned_key *key)
 	decide_if_required(&verification->plan, key);
 	if (is_superseded(&verification->plan, key))
 		source->is_paired[key->on_source - source->keys] = false;
-	if (!verify_keeps_reference(&verification->plan, key)) {
-		key->wanted.known &= ~ORIGIN_FACTS;
-		if (key->new_label)
-			key_record_set_label(&key->wanted, key->new_label);
-		else if (key->earlier_copy != 0 && key->wanted.label[0] == '\0')
-			key_record_set_label(
-			    &key->wanted, verify_reference(verification, reference));
-	}
+	if (!key->is_required && key->on_source && !is_in_place(&verification->plan))
+		follow_source(key);
+	allow_for_wrapping(verification, key);
 }
 
 void verify_add_differences(struct verification *verification, struct row *row, uint64_t which,
@@ -243,8 +264,7 @@ static void judge_copy(struct verification *verification, const struct planned_k
 		    &(struct mismatch){"key-reference", row->old_reference, row->new_reference});
 	verify_compare_copy(verification, row, &key->wanted, copy);
 	verify_compare_material(verification, row, &key->wanted, copy);
-	if (key->is_required)
-		verify_check_approvers(verification, copy, row);
+	verify_check_approvers(verification, copy, row);
 	if (key->clash.user)
 		add_clash(verification, &key->clash, row);
 	if (!verify_keeps_reference(&verification->plan, key) &&
@@ -361,30 +381,24 @@ static enum final_state judge_by_runbook_result(struct verification *verificatio
 	return STATE_MISSING_DATA;
 }
 
-/*
- * Checks whether the destination has a copy of a key that the plan doesn't migrate. Such a copy may
- * come from a backup or an earlier migration. If the plan couldn't confirm that a key is a copy,
- * that key counts only if it has the same key reference as the original.
- */
-static void find_other_copy(
-    const struct verification *verification, const struct planned_key *key, struct row *row)
+bool verify_lacks_evidence(struct verification *verification, struct row *row,
+    const struct key_record *original, const struct key_record *copy)
 {
-	const struct verify_side *side = &verification->destination;
-	const struct key_record *copy = key->copy;
-	enum key_match match;
+	const char *reason;
 
-	if (key->kms_key) {
-		row->has_other_copy = true;
-		row->is_other_copy_verified = key_evidence(&key->kms_key->facts).digits != NULL;
-		return;
-	}
-	if (!copy)
-		copy = FIND_REFERENCE(side->keys, side->n_keys, key->earlier_copy);
-	if (!copy || (key->is_copy_unconfirmed && copy->reference != key->facts.reference))
-		return;
-	match = key_same_material(&key->wanted, copy, NULL);
-	row->has_other_copy = match != MATCH_DIFFERENT;
-	row->is_other_copy_verified = match == MATCH_SAME;
+	if (verification->is_on_one_hsm)
+		reason = "Only one HSM in the destination cluster has this key.";
+	else if (verification->is_outdated)
+		reason = "This key can't be verified, because the inventory is outdated.";
+	else if ((original && original->has_conflict) || (copy && copy->has_conflict))
+		reason =
+		    "This key can't be verified, because the inventory files disagree about it.";
+	else
+		return false;
+	row->result = RESULT_UNPROVED;
+	row->has_finding = true;
+	verify_add_detail(verification, row, reason);
+	return true;
 }
 
 static struct row begin_row(struct verification *verification, const struct planned_key *key)
@@ -471,41 +485,95 @@ static void judge_undecided_key(struct verification *verification, const struct 
 }
 
 /*
- * Reports a key that the user excluded or that can't be migrated. The key may be absent from the
- * destination. However, if a key that can't be migrated already has a copy there, the copy must
- * match the original.
+ * Reports an excluded or unmovable key that has no copy. That is a failure only if the plan relies
+ * on a copy that can't be created again.
  */
-static void judge_waived_key(struct verification *verification, const struct planned_key *key,
+static void judge_uncopied_key(struct verification *verification, const struct planned_key *key,
     struct row *row, struct tally *tally)
 {
-	find_other_copy(verification, key, row);
-	if (!key->copy && !key->kms_key) {
-		row->detail = reason_of(key);
-		verify_waive_key(verification, row, key->waiver);
+	const struct verify_side *side = &verification->destination;
+	const bool is_unmovable = key->waiver == WAIVER_FINAL;
+
+	if (is_unmovable && key->earlier_copy != 0 && !key->is_copy_unconfirmed) {
+		judge_absent(verification, key, row);
+		verify_add_detail(verification, row,
+		    pool_format(&verification->pool,
+			"The plan relies on an earlier copy (%s), because the key can't be copied "
+			"again. "
+			"If you deleted that copy on purpose, create a new plan from a fresh "
+			"inventory.",
+			verify_reference(verification, key->earlier_copy)));
+		row->is_planned = true;
+		row->runbook_result = NULL;
+		verify_count_key(verification, row,
+		    row->result == RESULT_MISSING ? STATE_FAILED : STATE_MISSING_DATA);
+		verify_add_row(verification, &verification->keys, row);
 		return;
 	}
+	row->detail = reason_of(key);
+	if (is_unmovable && side->cluster &&
+	    (key->was_copied || (key->earlier_copy != 0 && !FIND_REFERENCE(side->keys, side->n_keys,
+							       key->earlier_copy)))) {
+		row->detail = "This key can't be migrated. The plan or an earlier run recorded a "
+			      "possible copy, but that copy isn't in the destination's inventory.";
+		tally->lost_copies++;
+	}
+	verify_waive_key(verification, row, key->waiver);
+}
+
+/* Lists an excluded key among the unmigrated keys, unless the destination has an exact replica. */
+static void list_excluded_key(
+    struct verification *verification, const struct planned_key *key, const struct row *row)
+{
+	struct row left = *row;
+
+	if (row->n_differences == 0 && strcmp(row->old_reference, row->new_reference) == 0)
+		return;
+	left.detail = reason_of(key);
+	left.is_only_on_source = false; /* The key's other row reports that. */
+	verify_add_row(verification, &verification->left, &left);
+}
+
+/*
+ * Compares an excluded or unmovable key with a copy from a backup or an earlier migration. A
+ * difference is only a warning if the user has excluded or deleted the original.
+ */
+static void judge_earlier_copy(struct verification *verification, const struct planned_key *key,
+    struct row *row, struct tally *tally)
+{
 	if (key->kms_key)
 		verify_judge_kms_key(verification, key, row);
 	else
 		judge_copy(verification, key, row, tally);
-	verify_add_detail(verification, row,
-	    row->has_other_copy
-		? "The destination has a copy of this key, although the plan doesn't require the "
-		  "key to be migrated."
-		: "The plan doesn't migrate this key. The destination might have a copy of this "
-		  "key, but the match can't be confirmed.");
-	if (row->n_differences > 0 && key->waiver == WAIVER_FINAL) {
-		row->result = RESULT_DIFFERS;
+	/* A KMS key without key material counts as missing. */
+	row->has_other_copy =
+	    row->result != RESULT_MISSING &&
+	    (!key->is_copy_unconfirmed || key->earlier_copy == key->facts.reference);
+	if (row->n_differences == 0)
+		(void)verify_lacks_evidence(verification, row, key->on_source, key->copy);
+	if (row->has_other_copy)
+		verify_add_detail(verification, row,
+		    "The destination has a copy of this key, although the plan doesn't require the "
+		    "key to be migrated.");
+	else if (key->copy)
+		verify_add_detail(verification, row,
+		    "The plan doesn't migrate this key. The destination might have a copy of this "
+		    "key, but the match can't be confirmed.");
+	if (row->n_differences > 0 && key->waiver == WAIVER_FINAL && !row->is_deleted) {
 		verify_add_detail(verification, row,
 		    "Don't delete the key from the destination, because there is no way to copy it "
 		    "from the source again. Correct the differences on the destination, or exclude "
 		    "the key with 'localhsm plan --leave-key KEY'.");
 		verify_count_key(verification, row, STATE_FAILED);
+		row->result = RESULT_DIFFERS;
 	} else {
 		row->result = row->n_differences > 0 ? RESULT_EXTRA : row->result;
 		row->waiver = key->waiver;
+		tally->different_copies += row->has_other_copy && row->n_differences > 0;
 		verify_count_key(verification, row, STATE_NOT_REQUIRED);
 	}
+	if (key->waiver != WAIVER_FINAL)
+		list_excluded_key(verification, key, row);
 	verify_explain_owner(verification, row);
 	verify_add_row(verification, &verification->keys, row);
 }
@@ -547,13 +615,9 @@ static void judge_required_key(struct verification *verification, const struct p
 		state = STATE_VERIFIED;
 	else if (row->result == RESULT_UNPROVED)
 		state = judge_by_runbook_result(verification, key, row, tally);
-	if (verification->is_on_one_hsm && state != STATE_FAILED && state != STATE_MISSING_DATA) {
+	if (state != STATE_FAILED && state != STATE_MISSING_DATA &&
+	    verify_lacks_evidence(verification, row, key->on_source, key->copy))
 		state = STATE_MISSING_DATA;
-		row->result = RESULT_UNPROVED;
-		row->has_finding = true;
-		verify_add_detail(
-		    verification, row, "Only one HSM in the destination cluster has this key.");
-	}
 	tally->inconsistent += key->on_source && key->on_source->is_inconsistent;
 	verify_count_key(verification, row, state);
 	verify_explain_owner(verification, row);
@@ -567,10 +631,12 @@ static void judge(
 
 	if (key->is_required)
 		judge_required_key(verification, key, &row, tally);
-	else if (key->waiver != WAIVER_NONE)
-		judge_waived_key(verification, key, &row, tally);
-	else
+	else if (key->waiver == WAIVER_NONE)
 		judge_undecided_key(verification, key, &row, tally);
+	else if (key->copy || key->kms_key)
+		judge_earlier_copy(verification, key, &row, tally);
+	else
+		judge_uncopied_key(verification, key, &row, tally);
 }
 
 static void report_unlisted_attributes(
@@ -661,6 +727,23 @@ static bool has_empty_selection(const struct migration_plan *plan)
 	return plan->n_keys > 0;
 }
 
+static void report_earlier_copies(struct verification *verification, const struct tally *tally)
+{
+	if (tally->different_copies > 0)
+		verify_warn(verification, TOPIC_CLUSTER,
+		    "For %zu %s that the plan doesn't migrate, the destination has a copy that "
+		    "doesn't match the original. This report lists the differences next to each "
+		    "key.",
+		    COUNTED(tally->different_copies, "key"));
+	if (tally->lost_copies > 0)
+		verify_warn(verification, TOPIC_CLUSTER,
+		    "For %zu %s that can't be migrated, the plan or an earlier run recorded a "
+		    "possible copy that isn't in the destination's inventory. Keep the source "
+		    "cluster "
+		    "while you still need the original.",
+		    COUNTED(tally->lost_copies, "key"));
+}
+
 static void report(struct verification *verification, const struct tally *tally)
 {
 	if (verification->undecided_keys > 0)
@@ -685,6 +768,7 @@ static void report(struct verification *verification, const struct tally *tally)
 		    "destination. Before cutover, make sure that your applications don't need the "
 		    "disabled operations.",
 		    COUNTED(verification->restricted_usage_keys, "key"));
+	report_earlier_copies(verification, tally);
 	report_unlisted_users(verification);
 	if (tally->inconsistent > 0)
 		verify_warn(verification, TOPIC_CLUSTER,
@@ -720,6 +804,9 @@ void verify_check_keys(struct verification *verification)
 		verify_pair_kms_keys(verification);
 	else
 		verify_pair_keys(verification);
+	/* Pairing can find wrapped copies that the plan doesn't show. */
+	for (size_t i = 0; i < plan->n_keys; i++)
+		allow_for_wrapping(verification, &plan->keys[i]);
 	verify_find_label_clashes(verification);
 	for (size_t i = 0; i < plan->n_keys; i++) {
 		if (!plan->keys[i].is_transport_key)

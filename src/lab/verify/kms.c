@@ -1,6 +1,7 @@
 /* Verifies a migration to AWS KMS by finding each planned key in kms-keys.json. */
 #include "lab/verify/private.h"
 
+#include "base/time.h"
 #include "json/json.h"
 
 #include <stdlib.h>
@@ -46,14 +47,15 @@ static void read_kms_key(struct verification *verification, const struct json *o
 		    verify_parse_public_key(&verification->pool, &spki, &key->facts))))
 		verify_fail(verification, TOPIC_LISTS,
 		    "The KMS key on line %zu of " KMS_LIST
-		    " can't be parsed. Run the 'collect' script again.",
-		    json_line(object));
+		    " can't be parsed. Run the 'collect' script again with '--kms %s'.",
+		    json_line(object), verification->destination.region);
 	bytes_done(&spki);
 }
 
 void verify_read_kms_keys(struct verification *verification, const struct json *list)
 {
 	const struct json *keys = json_member(list, "keys");
+	const char *date = json_text(list, "date");
 
 	if (!keys || json_type_of(keys) != JSON_ARRAY ||
 	    strcmp(json_text(list, "region"), verification->destination.region) != 0)
@@ -65,6 +67,12 @@ void verify_read_kms_keys(struct verification *verification, const struct json *
 		return;
 	}
 	verification->has_kms_list = true;
+	if (*date != '\0' && !time_parse(date, TIME_RFC3339, &verification->kms_listed_at))
+		verify_fail(verification, TOPIC_LISTS,
+		    "The date in " KMS_LIST
+		    " can't be parsed. Run 'collect --kms %s' with the same "
+		    "output directory.",
+		    verification->destination.region);
 	verification->n_unreadable_kms_keys = json_count(json_member(list, "unreadable"));
 	for (const struct json *at = json_first(keys); at; at = json_next(at))
 		read_kms_key(verification, at);
@@ -108,11 +116,13 @@ static unsigned rank(const struct planned_key *key, const struct kms_key *candid
 
 /*
  * Returns true if the KMS key 'candidate' may be matched with 'key' from the migration plan. A key
- * that can no longer be exported may still have a match, because an earlier migration may have
- * imported it into KMS.
+ * that is excluded or can no longer be exported may still have a match, because an earlier
+ * migration may have imported it into KMS.
  */
 static bool may_match(const struct planned_key *key, const struct kms_key *candidate)
 {
+	if (key->waiver == WAIVER_FILTER || key->waiver == WAIVER_USER)
+		return has_material(candidate);
 	return key->is_required || (key->waiver == WAIVER_FINAL && !awaits_deletion(candidate));
 }
 

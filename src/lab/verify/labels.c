@@ -156,7 +156,7 @@ void verify_find_label_clashes(struct verification *verification)
 	for (size_t i = 0; !scratch.failed && after.at && i < plan->n_keys; i++) {
 		struct planned_key *key = &plan->keys[i];
 
-		if ((key->is_required || key->waiver == WAIVER_FINAL) && key->copy &&
+		if ((key->is_required || key->waiver != WAIVER_NONE) && key->copy &&
 		    has_label(&key->wanted))
 			check_key(key, &before, &after);
 	}

@@ -273,6 +273,13 @@ static bool is_source_stale(const struct verification *verification, const struc
 	       to->cluster->saved.saved_at > to->listed_at;
 }
 
+/* The report shows the date of the inventory's oldest part. 'date' is 0 if it is unknown. */
+static void record_date(struct verification *verification, int64_t date)
+{
+	if (date > 0 && (verification->lists.date == 0 || date < verification->lists.date))
+		verification->lists.date = date;
+}
+
 static void check_age(struct verification *verification, const struct verify_side *side)
 {
 	const int64_t planned = time_of_plan(verification, side),
@@ -285,8 +292,8 @@ static void check_age(struct verification *verification, const struct verify_sid
 	const int64_t listed = dated > 0 ? dated : verification->oldest_file;
 	char then[TIME_TEXT_SIZE];
 
-	if (dated > 0 && (verification->lists.date == 0 || dated < verification->lists.date))
-		verification->lists.date = dated;
+	record_date(verification, dated);
+	verification->is_outdated |= listed < planned || is_source_stale(verification, side);
 	if (listed < planned)
 		verify_fail(verification, TOPIC_LISTS,
 		    "The inventory of the %s cluster is outdated. It was collected at %s, but the "
@@ -377,6 +384,38 @@ static void check_hsms_differ(struct verification *verification)
 	}
 }
 
+/*
+ * Checks that the list of KMS keys exists and is current. The 'collect' script lists the KMS keys
+ * after the clusters, so a list that is older than the source's data comes from an earlier run.
+ */
+static void check_kms_list(struct verification *verification)
+{
+	const struct verify_side *source = &verification->source;
+	const char *region = verification->destination.region;
+	const int64_t listed = verification->kms_listed_at;
+	char then[TIME_TEXT_SIZE];
+
+	record_date(verification, listed);
+	if (!verification->has_kms_list) {
+		verify_fail(verification, TOPIC_LISTS,
+		    "The inventory has no " KMS_LIST
+		    " file for Region %s. Run 'collect --kms %s' with the same output directory.",
+		    region, region);
+	} else if (listed == 0) {
+		verify_unchecked(verification,
+		    "The list of KMS keys in " KMS_LIST " has no date, so it might be older than "
+		    "the rest of the inventory.");
+	} else if (listed < time_of_plan(verification, source) ||
+		   (source->cluster && listed < source->cluster->saved.saved_at)) {
+		verification->is_outdated = true;
+		verify_fail(verification, TOPIC_LISTS,
+		    "The list of KMS keys is outdated. It was collected at %s, so it is older than "
+		    "the plan or the source's inventory. Run 'collect --kms %s' with the same "
+		    "output directory.",
+		    time_format(listed, TIME_RFC3339, then), region);
+	}
+}
+
 void verify_check_lists(struct verification *verification)
 {
 	const enum destination_kind kind = verification->plan.kind;
@@ -384,11 +423,8 @@ void verify_check_lists(struct verification *verification)
 	if (kind != DESTINATION_IN_PLACE)
 		check_side(verification, &verification->source);
 	check_side(verification, &verification->destination);
-	if (kind == DESTINATION_KMS && !verification->has_kms_list)
-		verify_fail(verification, TOPIC_LISTS,
-		    "The inventory has no " KMS_LIST
-		    " file for Region %s. Run 'collect --kms %s' with the same output directory.",
-		    verification->destination.region, verification->destination.region);
+	if (kind == DESTINATION_KMS)
+		check_kms_list(verification);
 	check_hsms_differ(verification);
 	report_gaps(verification);
 }

@@ -12,6 +12,7 @@ sources = files(
   'page.c',
   'pair.c',
   'plan.c',
+  'progress.c',
   'quorum.c',
   'record.c',
   'results.c',

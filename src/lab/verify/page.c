@@ -146,7 +146,7 @@ const char *verify_result_label(const struct row *row)
 	    [RESULT_SAME] = "Verified",
 	};
 
-	if (row->state == STATE_NOT_REQUIRED && !row->has_other_copy)
+	if (row->state == STATE_NOT_REQUIRED && (!row->has_other_copy || row->n_differences > 0))
 		return row->waiver == WAIVER_FINAL ? "Can't be migrated" : "Excluded";
 	return labels[row->state == STATE_VERIFIED_BY_RUNBOOK ? RESULT_SAME : row->result];
 }

@@ -37,6 +37,12 @@ static const struct key_round rounds[] = {
     {FACT(ATTR_LABEL), ANY_MATERIAL, LABEL_ONLY_KEY},
 };
 
+/* The rounds for excluded and unmovable keys whose copies nothing has recorded. */
+static const struct key_round waived_rounds[] = {
+    {NAME_AND_TYPE_FACTS | SETTING_FACTS, SAME_MATERIAL},
+    {NAME_AND_TYPE_FACTS, SAME_MATERIAL},
+};
+
 static const struct preexisting_key *find_preexisting(
     const struct verification *verification, const struct key_record *key)
 {
@@ -101,24 +107,9 @@ static bool is_same_or_stricter(const struct key_record *original, const struct 
 }
 
 /*
- * An unmigrated key can change after the plan is created, and then reach a clone in a backup. If
- * 'copy' matches the key as it is now on the source, expects those attributes instead of the
- * plan's.
- */
-static void follow_source(struct planned_key *key, const struct key_record *copy)
-{
-	struct key_record current = *key->on_source;
-
-	key_record_fill_unknown(&current, &key->wanted, ALL_FACTS);
-	if (key_differences(&key->wanted, &current, KIND_FACTS | MATERIAL_FACTS) == 0 &&
-	    is_same_or_stricter(&current, copy))
-		key->wanted = current;
-}
-
-/*
  * Matches source keys with their copies by key reference, if the migration method preserves
  * references. A cloned cluster can reuse the reference of an unmigrated key for an unrelated key.
- * For an unmigrated key, the attributes must therefore match too.
+ * For an unmigrated key, the key material or the attributes must therefore match too.
  */
 static void pair_by_reference(const struct verification *verification, struct key_pairing *pairing)
 {
@@ -130,9 +121,8 @@ static void pair_by_reference(const struct verification *verification, struct ke
 		pairing->originals[i].key = key->is_required ? &key->wanted : NULL;
 		if (!copy || !verify_keeps_reference(&verification->plan, key))
 			continue;
-		if (!key->is_required && key->on_source)
-			follow_source(key, copy->key);
-		if (key->is_required || is_same_or_stricter(&key->wanted, copy->key))
+		if (key->is_required || is_same_or_stricter(&key->wanted, copy->key) ||
+		    key_same_material(&key->wanted, copy->key, NULL) == MATCH_SAME)
 			key_pair(&pairing->originals[i], copy);
 	}
 }
@@ -140,7 +130,7 @@ static void pair_by_reference(const struct verification *verification, struct ke
 /*
  * Prevents two types of destination keys from being matched with migrated keys: transport keys, and
  * existing copies of keys that the plan doesn't migrate. An existing copy is paired directly with
- * its original, unless the user excluded the original from the migration.
+ * its original.
  */
 static void exclude_from_matching(
     const struct verification *verification, struct key_pairing *pairing)
@@ -159,9 +149,9 @@ static void exclude_from_matching(
 		 * A key that was generated on the destination cluster can't be a copy of the source
 		 * key, even if it has the same label.
 		 */
-		if (key->route < ROUTES && key->waiver != WAIVER_USER &&
-		    (!key->is_copy_unconfirmed ||
-			(key_is_described(copy->key) && !copy->key->is_generated)))
+		if (!key->is_copy_unconfirmed ||
+		    (key_is_described(copy->key) && !copy->key->is_generated) ||
+		    (is_clone(&verification->plan) && key->earlier_copy == key->facts.reference))
 			key_pair(&pairing->originals[i], copy);
 		else
 			copy->key = NULL;
@@ -169,6 +159,62 @@ static void exclude_from_matching(
 	for (size_t i = 0; i < side->n_keys; i++) {
 		if (plan_is_transport_key(&side->keys[i]))
 			pairing->copies[i].key = NULL;
+	}
+}
+
+bool verify_may_be_wrapped_copy(const struct key_record *original, const struct key_record *copy)
+{
+	return !copy->is_generated && key_differences(original, copy, KIND_FACTS) == 0 &&
+	       key_same_material(original, copy, NULL) != MATCH_DIFFERENT;
+}
+
+static void confirm_copy(struct planned_key *key, const struct key_slot *copy)
+{
+	key->earlier_copy = copy->key->reference;
+	key->is_copy_unconfirmed = false;
+}
+
+static void pair_by_record(const struct verification *verification, struct key_pairing *pairing,
+    const struct recorded_copy *record)
+{
+	const struct migration_plan *plan = &verification->plan;
+	struct planned_key *key = FIND_REFERENCE(plan->keys, plan->n_keys, record->original);
+	struct key_slot *copy = find_unmatched(&verification->destination, pairing, record->copy);
+	struct key_slot *original;
+
+	if (!key || key->waiver == WAIVER_NONE)
+		return;
+	key->was_copied = true;
+	original = &pairing->originals[key - plan->keys];
+	if (copy && !original->partner &&
+	    verify_may_be_wrapped_copy(key->on_source ? key->on_source : &key->facts, copy->key))
+		key_pair(original, copy);
+	if (original->partner && original->partner->key &&
+	    original->partner->key->reference == record->copy)
+		confirm_copy(key, original->partner);
+}
+
+/*
+ * Finds the copies of excluded and unmovable keys that the plan doesn't show. Keep these rules in
+ * sync with scripts/migrate/runbook/earlier_copies.py.
+ */
+static void pair_waived_keys(struct verification *verification, struct key_pairing *pairing)
+{
+	struct planned_key *keys = verification->plan.keys;
+	struct key_slot *originals = pairing->originals;
+
+	for (size_t i = 0; i < verification->n_recorded_copies; i++)
+		pair_by_record(verification, pairing, &verification->recorded_copies[i]);
+	for (size_t i = 0; i < pairing->n_originals; i++) {
+		const bool is_wanted = keys[i].waiver != WAIVER_NONE && !originals[i].partner &&
+				       keys[i].wanted.label[0] != '\0';
+
+		originals[i].key = is_wanted ? &keys[i].wanted : NULL;
+	}
+	key_pair_rounds(&verification->pool, pairing, waived_rounds, ARRAY_LENGTH(waived_rounds));
+	for (size_t i = 0; i < pairing->n_originals; i++) {
+		if (originals[i].key && originals[i].partner)
+			confirm_copy(&keys[i], originals[i].partner);
 	}
 }
 
@@ -191,6 +237,7 @@ void verify_pair_keys(struct verification *verification)
 		else
 			key_pair_rounds(pool, &pairing, &rounds[i], 1);
 	}
+	pair_waived_keys(verification, &pairing);
 	for (size_t i = 0; i < side->n_keys; i++) {
 		const struct key_slot *original = pairing.copies[i].partner;
 

@@ -40,6 +40,11 @@ struct runbook_result {
 	const char *new_reference, *result, *proof, *detail;
 };
 
+/* The references of a key and its copy, from the runbook's saved progress. */
+struct recorded_copy {
+	uint64_t original, copy;
+};
+
 /*
  * Describes a label that the migration made ambiguous. A search for the label finds more keys on
  * the destination cluster than on the source.
@@ -62,6 +67,8 @@ struct planned_key {
 	uint64_t private_key;
 	/*
 	 * Reference of a copy that was already on the destination when the plan was created, or 0.
+	 * A plan for a new cluster can't show such a copy, so verify_pair_keys() also sets this
+	 * field.
 	 */
 	uint64_t earlier_copy;
 	/*
@@ -69,6 +76,7 @@ struct planned_key {
 	 * material couldn't be compared.
 	 */
 	bool is_copy_unconfirmed;
+	bool was_copied; /* True if the runbook's saved progress records a copy of the key. */
 	enum waiver waiver;
 	bool lacks_attributes; /* True if the key's attributes were unknown when the plan was
 				  created. */
@@ -219,12 +227,8 @@ struct row {
 	enum waiver waiver;
 	bool is_planned;
 	bool is_deleted; /* True if the key was deleted from the source. */
-	/*
-	 * These fields apply to a key that the plan doesn't migrate. 'has_other_copy' is true if
-	 * the destination has a copy of the key anyway. 'is_other_copy_verified' is true if that
-	 * copy's key material matches the original.
-	 */
-	bool has_other_copy, is_other_copy_verified;
+	/* True if the plan doesn't migrate the key, but the destination has a copy anyway. */
+	bool has_other_copy;
 	/* True if the key exists only on the source cluster. Set by verify_count_key(). */
 	bool is_only_on_source;
 	bool is_stricter; /* True if the copy is more restricted than the source key. */
@@ -295,10 +299,15 @@ struct verification {
 	struct verify_side source, destination;
 	struct runbook_result *runbook_results; /* Sorted by key reference. */
 	size_t n_runbook_results;
+	const char *mode; /* Selects the runbook's files. It is "real" or "rehearsal". */
+	struct recorded_copy *recorded_copies;
+	size_t n_recorded_copies;
 	struct created_clone created_clone;
 	struct kms_key *kms_keys;
 	size_t n_kms_keys, n_unreadable_kms_keys;
 	bool has_kms_list;
+	int64_t kms_listed_at; /* When the KMS keys were listed, or 0 if unknown. */
+	bool is_outdated;      /* True if a part of the inventory is known to be outdated. */
 	/* True for a rehearsal, which runs on a twin of the source cluster. */
 	bool is_rehearsal;
 	/*
@@ -414,6 +423,7 @@ MUST_CHECK int verify_read_results(
     struct verification *verification, const char **new_cluster, struct error *err);
 MUST_CHECK int verify_find_destination(
     struct verification *verification, const char *new_cluster, struct error *err);
+void verify_read_progress(struct verification *verification);
 void verify_check_lists(struct verification *verification);
 void verify_check_keys(struct verification *verification);
 void verify_check_users(struct verification *verification);
@@ -464,6 +474,11 @@ bool verify_has_key_list(const struct verify_side *side, const char *owner);
  * match in the key's 'copy' field.
  */
 void verify_pair_keys(struct verification *verification);
+/*
+ * Returns false if 'copy' can't have been unwrapped from 'original'. A recorded key reference isn't
+ * enough to identify a key, because a cluster can reuse it.
+ */
+bool verify_may_be_wrapped_copy(const struct key_record *original, const struct key_record *copy);
 /* Returns true if the key's copy must have the same key reference as the original. */
 bool verify_keeps_reference(const struct migration_plan *plan, const struct planned_key *key);
 /* Returns true if the destination already had the key when the plan was created. */
@@ -495,6 +510,13 @@ void verify_add_differences(struct verification *verification, struct row *row, 
  */
 void verify_compare_copy(struct verification *verification, struct row *row,
     const struct key_record *expected, const struct key_record *copy);
+
+/*
+ * Returns true if the inventory is too weak to verify a key, even though its copy matches. In that
+ * case, also records the reason in 'row'. Either key may be NULL.
+ */
+bool verify_lacks_evidence(struct verification *verification, struct row *row,
+    const struct key_record *original, const struct key_record *copy);
 
 /* Appends the explanation of a row's result as plain text. */
 void verify_append_outcome(const struct row *row, struct bytes *out);

@@ -255,6 +255,7 @@ int verify_read_results(
 
 	if (rc != 0)
 		return rc;
+	verification->mode = mode;
 	*new_cluster = read_new_cluster(verification, mode);
 	if (verification->request.results)
 		return read_table(verification, verification->request.results, err);

@@ -85,8 +85,8 @@ static enum key_category category_of(const struct row *row)
 		return COUNTED_AS_VERIFIED;
 	if (row->state == STATE_UNVERIFIABLE)
 		return COUNTED_AS_NOT_VERIFIED;
-	if (row->state == STATE_NOT_REQUIRED && row->has_other_copy)
-		return row->is_other_copy_verified ? COUNTED_AS_VERIFIED : COUNTED_AS_NOT_VERIFIED;
+	if (row->state == STATE_NOT_REQUIRED && row->has_other_copy && row->n_differences == 0)
+		return row->result == RESULT_SAME ? COUNTED_AS_VERIFIED : COUNTED_AS_NOT_VERIFIED;
 	if (row->state == STATE_NOT_REQUIRED)
 		return row->waiver == WAIVER_FINAL ? COUNTED_AS_UNMOVABLE : COUNTED_AS_EXCLUDED;
 	if (row->state == STATE_MISSING_DATA && row->result == RESULT_UNPROVED && row->is_planned)

@@ -123,8 +123,9 @@ static void judge_new_key(struct verification *verification, const struct key_re
 		compare_carried_key(verification, key, copy, row);
 	if (copy && row->n_differences == 0) {
 		verify_count_key(verification, row,
-		    key_evidence(key).digits && !verification->is_on_one_hsm ? STATE_VERIFIED
-									     : STATE_UNVERIFIABLE);
+		    key_evidence(key).digits && !verify_lacks_evidence(verification, row, key, copy)
+			? STATE_VERIFIED
+			: STATE_UNVERIFIABLE);
 	} else if (verify_is_kms_user_key(key) && !is_clone(&verification->plan)) {
 		row->detail = KEY_STORE_NOT_MIGRATED;
 		verify_waive_key(verification, row, WAIVER_FINAL);
@@ -169,6 +170,35 @@ static void add_new_keys(struct verification *verification)
 		    COUNTED(allowed, "key"));
 }
 
+/* Warns about each copy that an earlier plan created, and whose original has been deleted since. */
+static void add_orphaned_copies(struct verification *verification)
+{
+	const struct verify_side *from = &verification->source, *to = &verification->destination;
+
+	for (size_t i = 0; i < verification->n_recorded_copies; i++) {
+		const struct recorded_copy *record = &verification->recorded_copies[i];
+		const struct key_record *original =
+		    FIND_REFERENCE(from->keys, from->n_keys, record->original);
+		const struct key_record *copy = FIND_REFERENCE(to->keys, to->n_keys, record->copy);
+		struct row row;
+
+		if (!from->cluster || !copy || to->is_paired[copy - to->keys] ||
+		    copy->is_generated || (original && verify_may_be_wrapped_copy(original, copy)))
+			continue;
+		to->is_paired[copy - to->keys] = true;
+		row = begin_extra_row(copy);
+		row.new_reference = verify_reference(verification, copy->reference);
+		row.detail = "The runbook copied this key for an earlier plan, but the source's "
+			     "inventory doesn't have the original.";
+		verify_add_row(verification, &verification->keys, &row);
+		verify_warn(verification, TOPIC_CLUSTER,
+		    "The runbook created key %s on the destination for an earlier plan, but the "
+		    "source's inventory doesn't have the original. Before cutover, check whether "
+		    "applications should still use that key.",
+		    row.new_reference);
+	}
+}
+
 static void add_extra_keys(struct verification *verification)
 {
 	for (size_t i = 0; i < verification->destination.n_keys; i++) {
@@ -196,6 +226,7 @@ void verify_add_unplanned_keys(struct verification *verification)
 	add_transport_keys(verification, &verification->source);
 	add_transport_keys(verification, &verification->destination);
 	add_new_keys(verification);
+	add_orphaned_copies(verification);
 	add_extra_keys(verification);
 	verify_add_extra_kms_keys(verification);
 }

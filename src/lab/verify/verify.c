@@ -81,6 +81,7 @@ static int run_steps(struct verification *verification, struct error *err)
 		rc = verify_find_destination(verification, new_cluster, err);
 	if (rc != 0)
 		return rc;
+	verify_read_progress(verification);
 	verify_check_lists(verification);
 	verify_check_keys(verification);
 	if (verification->plan.kind != DESTINATION_KMS) {

@@ -94,6 +94,50 @@ class OptionsTest(Case):
         self.assertEqual(len(self.kms_keys()), 1)
 
 
+class EarlierCopiesTest(Case):
+    def change(self, cluster, label, command="set-attribute --name extractable --value false"):
+        self.estate.ask("key", *command.split(), "--filter", f"attr.label={label}", "--cluster-id", cluster,
+                        as_user=login("user0"))
+
+    def assertCounts(self, status, counts):
+        """Asserts that the runbook and 'localhsm verify' agree, and returns the runbook's output."""
+        result = self.migrate(status=status)
+        self.assertIn(counts, result.stdout)
+        self.assertIn(counts.replace(". ", "; "), self.verify(result, status)["summary"])
+        return result.stdout
+
+    def test_a_new_plan_for_a_new_cluster_compares_the_earlier_copies(self):
+        self.estate.ask("key", "generate-symmetric", "generic-secret", "--label", "mac", "--key-length-bytes", "32",
+                        as_user=login("user0"))
+        self.make_plan("--to", "cluster", "--unrelated")
+        self.migrate()
+        other = self.new_cluster()
+        self.change(SOURCE, "mac")
+        self.change(SOURCE, "cards")
+        self.change(SOURCE, "trial", "delete")
+        self.make_plan("--to", "cluster", "--unrelated", "--leave-key", "cards")
+        self.assertCounts(1, "0 of 2 keys were migrated. 1 key was excluded. 1 key failed")
+        for label in "mac", "cards":
+            self.change(other, label)
+        self.assertRegex(self.assertCounts(0, "2 of 2 keys were migrated. 1 migrated key passed verification"),
+                         "doesn't have their originals.*\n.*trial")
+        self.make_plan("--destination-cluster-id", other)
+        self.change(other, "cards", "delete")
+        self.assertCounts(1, "1 of 2 keys was migrated, and 1 exists only on the source")
+        self.make_plan("--destination-cluster-id", other)
+        self.assertCounts(0, "1 key can't be migrated")
+
+    def test_a_kms_key_counts_as_a_copy_only_if_it_has_key_material(self):
+        self.make_plan("--to", "kms", *ONE_KEY)
+        self.migrate()
+        (first,), = self.kms_keys().values()
+        self.make_plan("--to", "kms", "--filter", "attr.label=cards")
+        self.assertCounts(0, "2 of 2 keys were migrated. 1 migrated key passed verification")
+        self.aws("kms", "delete-imported-key-material", "--key-id", first)
+        self.make_plan("--to", "kms")
+        self.assertCounts(1, "1 of 2 keys was migrated, and 1 exists only on the source")
+
+
 class AdminsTest(Case):
     def test_only_an_admin_that_the_runbook_created_needs_no_login(self):
         other = self.add_cluster()

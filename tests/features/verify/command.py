@@ -412,6 +412,48 @@ class VerifyTest(LabTest):
         self.copy_of("mac")["attributes"]["sign"] = True
         self.assertFails("mac", "differs", "sign")
 
+    def outcomes(self, *names):
+        return [self.data["counts"]["key-outcomes"][name] for name in names]
+
+    def test_lost_copy_of_a_key_that_cannot_be_migrated_fails_if_the_plan_relies_on_it(self):
+        self.migrate("cluster")
+        self.plan["keys"][OLD["root"]]["may-be-same-as"] = reference(700)
+        self.assertFinding(0, "cluster", "isn't in the destination's inventory")
+        self.migrate("cluster")
+        self.plan["keys"][OLD["root"]]["destination-reference"] = reference(700)
+        self.assertFails("root", "missing")
+        del self.source.keys[OLD["root"]]
+        self.assertFails("root", "missing")
+
+    def test_excluded_key_is_verified_only_if_its_copy_matches_the_current_source(self):
+        for target, side in ("new-clone", "source"), ("new-cluster", "destination"), ("in-place", "destination"):
+            with self.subTest(target):
+                self.migrate(target)
+                verified, left = (self.verify(0)["counts"]["key-outcomes"][name]
+                                  for name in ("verified", "only-on-source"))
+                self.plan["keys"][OLD["orders"]].update(route="stays", waiver="user")
+                self.assertEqual(self.verify(0)["findings"], [])
+                self.assertEqual(self.outcomes("verified", "excluded", "only-on-source"), [verified, 0, left])
+                getattr(self, side).keys[OLD["orders"]]["attributes"]["encrypt"] = False
+                self.assertFinding(0, "cluster", "doesn't match the original")
+                self.assertEqual(self.outcomes("verified", "excluded", "only-on-source"), [verified - 1, 1, left])
+                self.assertEqual([each["name"] for each in self.row("orders")["differences"]], ["encrypt"])
+                self.assertIn("orders", [row["label"] for row in self.data["left"]])
+
+    def test_copy_that_a_new_plan_cannot_see_is_found_by_its_check_value_or_in_the_saved_progress(self):
+        for label in "orders", "mac":
+            self.migrate("new-cluster")
+            self.plan["keys"][OLD[label]]["route"] = "rotate"
+            for key in self.plan["keys"][OLD[label]], self.source.keys[OLD[label]]:
+                key["attributes"]["extractable"] = False
+            self.files[f"state/real-{'0' * 32}/keys-{OTHER}"] = (
+                f"{reference(OLD['mac'])} {self.copy_of('mac')['key-reference']} witness\n0x4")
+            self.assertFails(label, "differs", "extractable")
+        del self.source.keys[OLD["mac"]]
+        self.assertFinding(0, "cluster", "doesn't match the original")
+        del self.plan["keys"][OLD["mac"]]
+        self.assertFinding(0, "cluster", self.copy_of("mac")["key-reference"])
+
     def test_label_with_a_unicode_replacement_character_is_reported(self):
         self.migrate("new-cluster")
         for place in (self.plan["keys"][0], self.source.keys[0]["attributes"], self.copy_of("orders")["attributes"]):
@@ -771,6 +813,15 @@ class VerifyTest(LabTest):
             self.verify(0)
             self.assertEqual(self.destination.keys.pop(index)["attributes"]["label"], label)
             self.assertFinding(1, "lists", "at different times")
+            self.assertEqual(self.failures(), {reference(index): ("unproved",)})
+
+    def test_old_inventory_files_do_not_hide_a_deleted_user_or_trust_anchor(self):
+        anchor = {"certificate-reference": "0x01", "certificate": lists.certificate("a")["ClusterCertificate"]}
+        for name, data in (("users", {"users": [*source_users(), lists.user("officer", "admin")]}),
+                           ("trust anchors", {"trust_anchors": [anchor]})):
+            self.migrate("new-clone")
+            self.files[f"lists/old/{OTHER}/list.json"] = {"error_code": 0, "data": data}
+            self.assertFinding(1, "lists", f"is missing some {name}")
 
     def test_key_material_may_differ_from_the_plan_in_a_rehearsal(self):
         self.migrate("new-cluster")
@@ -870,6 +921,19 @@ class VerifyTest(LabTest):
         self.assertEqual(self.failures(), dict.fromkeys((reference(9), reference(10)), ("differs", "ec-point")))
         self.files = {"lists/kms-keys.json": {"kms-keys": {"region": "us-east-1", "keys": []}}}
         self.assertFinding(1, "lists", "--kms eu-west-1")
+
+    def test_list_of_kms_keys_must_not_be_older_than_the_source_inventory(self):
+        self.migrate("kms")
+        self.assertIn("kms-keys.json has no date", " ".join(self.verify(0)["not-checked"]))
+        saved = {"region": "eu-west-1", "keys": list(self.copies.values()), "date": "2099-01-02T00:00:00Z"}
+        self.files["lists/kms-keys.json"] = {"kms-keys": saved}
+        self.source.files[f"{SOURCE}/origin.json"] = {"collect-origin": {"Date": saved["date"]}}
+        self.verify(0)
+        saved["date"] = "2099-01-01T00:00:00Z"
+        self.assertFinding(1, "lists", "--kms eu-west-1")
+        self.assertEqual((self.data["inputs"]["lists"]["date"], self.outcomes("verified")), (saved["date"], [0]))
+        saved["date"] = "Monday"
+        self.assertFinding(1, "lists", "can't be parsed")
 
     def test_earlier_kms_key_must_be_enabled_or_pending_deletion(self):
         self.migrate("kms")
