@@ -284,6 +284,13 @@ def stuck_keys(view):
     return {use.handle for use in uses} - {use.handle for use in uses if use.can_leave}
 
 
+def copied_keys(before, after):
+    """Returns the source's keys that the same user finds on the destination, with the same label and material."""
+    return [use for name, uses in before.keys.items() for use in uses or [] if use.material and any(
+        (use.label, use.kind, use.material) == (each.label, each.kind, each.material)
+        for each in after.keys.get(name) or [])]
+
+
 def harm_in_kms(oracle, before, is_wanted):
     keys, stuck = oracle.kms_keys(), stuck_keys(before)
     uses = {use.handle: use for each in before.keys.values() for use in each or []
@@ -316,12 +323,13 @@ def harm_to_guards(before, after, users, *, wants_vault, keeps_all):
     return harm
 
 
-def harm_on_cluster(before, after, is_wanted, users, *, takes_all, may_have_more):
+def harm_on_cluster(before, after, is_wanted, users, *, takes_all, may_have_more, copied):
     """Returns descriptions of the problems that 'users' would have with their logins and keys on the destination.
 
-    Set 'takes_all' if the migration method also preserves keys that can't be exported.
+    Set 'takes_all' if the migration method also preserves keys that can't be exported. Otherwise, such a key is
+    needed only if its handle is in 'copied'.
     """
-    harm, stuck = [], set() if takes_all else stuck_keys(before)
+    harm, stuck = [], set() if takes_all else stuck_keys(before) - copied
     for name in sorted(users):
         if before.roles[name] != after.roles.get(name):
             harm.append(f"the user {name} is missing")

@@ -63,7 +63,8 @@ class VerdictTest(lab.LabTest):
         for index in reversed(range(len(story.steps) - 1)):
             steps = story.steps[:index] + story.steps[index + 1:]
             names = [step[0] for step in steps]
-            if "plan" not in names or {"run", "kill_run", "verify"} & set(names[:names.index("plan")]):
+            if "plan" not in names or {"run", "kill_run", "verify", "collect_again"} & set(
+                    names[:names.index("plan")]):
                 continue
             verdicts, shorter = self.play(story._replace(steps=steps))
             if verdicts and faults_of(verdicts[-1]) == faults_of(verdict):

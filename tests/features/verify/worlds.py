@@ -17,6 +17,7 @@ import pathlib
 import random
 import re
 import shutil
+import time
 
 import cryptoki as ck
 import lab
@@ -125,6 +126,9 @@ class World:
         self.late, self.excuses = set(), set()
         self.undecided = set()    # The labels of the keys for which the plan found no migration method.
         self.created_there = set()    # The users that other people created on the destination.
+        self.copied = set()    # The handles of the keys whose copies the plan could see on the destination.
+        self.repeats_first_plan = False
+        self.verified_lists = None    # The inventory of the last 'verify' step.
         self.guards_before, self.mtls_change, self.lost_evidence = None, None, set()
         self.count, self.before, self.lists, self.plans_lists, self.verdicts = 0, None, None, None, []
 
@@ -414,16 +418,24 @@ class World:
 
     def collect(self):
         """Collects an inventory and returns its directory. Reuses the last inventory if nothing has changed since."""
-        if self.lists:
-            return self.lists
-        self.lists = self.number("lists")
+        if not self.lists:
+            self.lists = self.number("lists")
+            self.collect_into(self.lists)
+        return self.lists
+
+    def collect_into(self, directory, forgets_kms=False):
         clusters = {self.source, self.cluster("destination")} - {None}
         self.write_lines()
         self.estate.run("localhsm", "run", "--", "sh", COLLECT,
                         *(word for cluster in sorted(clusters) for word in ("--cluster-id", cluster)),
-                        *(["--kms", "us-east-1"] if self.route == "kms" else []),
-                        "--signing-keys", people.SIGNING_KEYS, "--credentials", "people", self.lists)
-        return self.lists
+                        *(["--kms", "us-east-1"] if self.route == "kms" and not forgets_kms else []),
+                        "--signing-keys", people.SIGNING_KEYS, "--credentials", "people", directory)
+
+    def plan_again(self, basis, *options):
+        """Repeats the first plan's command, as the runbook advises. A plan for a new cluster can't see the copies."""
+        self.repeats_first_plan = self.route.startswith("new-")
+        self.plan(basis, *options)
+        self.repeats_first_plan = False
 
     def plan(self, basis, *options):
         """Runs 'localhsm plan'. After an in-place migration, reuses the earlier inventory, which shows the old source.
@@ -431,7 +443,7 @@ class World:
         target = {"in-place": ["--to", "cluster"], "kms": ["--to", "kms"],
                   "new-cluster": ["--to", "cluster", "--mode", "NON_FIPS"],
                   "new-clone": ["--to", "cluster", "--region", "us-east-1"]}.get(self.route)
-        if not target or self.cluster("destination") not in (None, self.source):
+        if not target or self.cluster("destination") not in (None, self.source) and not self.repeats_first_plan:
             target = ["--destination-cluster-id", self.cluster("destination")]
         if self.has_migrated():
             if not self.plans_lists:
@@ -451,14 +463,24 @@ class World:
                                  "book", *(["--lists", self.plans_lists] if self.plans_lists else []))
         if result.status == 0:
             self.options = options
+            self.copied = self.visible_copies() if "--destination-cluster-id" in target else set()
             self.undecided = {key["label"] for key in json.loads(self.estate.read("book/plan.json"))["keys"]
                               if key["route"] == "undecided"}
         else:
             self.excuses.add(STALE)
 
+    def visible_copies(self):
+        """Returns the handles of the keys that have been copied. An inventory can't identify a generic secret."""
+        if "clone" in self.route or not self.verdicts:
+            return set()
+        with oracle.Oracle(self.estate) as truth:
+            views = [truth.view(self.cluster(side), self.lines) for side in ("source", "destination")]
+        return {use.handle for use in oracle.copied_keys(*views)
+                if not self.plans_lists or use.type in (ck.AES, ck.EC, ck.RSA)}
+
     def note_users_there(self):
         """Records which users the destination has or will get anyway. A key filter doesn't exclude those users."""
-        cluster = self.cluster("destination")
+        cluster = None if self.repeats_first_plan else self.cluster("destination")
         answer = cluster and self.estate.cli("user", "list", "--cluster-id", cluster).answer
         self.brings_all_users = self.route == "new-clone" and not cluster
         self.users_there = ({user["username"] for user in answer["data"]["users"]}
@@ -498,7 +520,21 @@ class World:
 
     def verify(self):
         rejected = self.rejected_logins()
-        lists = self.collect()
+        self.verified_lists = self.collect()
+        self.verify_inventory(self.verified_lists, rejected)
+
+    def collect_again(self, way):
+        """Updates a copy of the last verified inventory, and verifies it. Only the way "over" replaces every file."""
+        rejected, lists = self.rejected_logins(), self.number("lists")
+        if self.verified_lists:
+            shutil.copytree(self.estate.path(self.verified_lists), self.estate.path(lists))
+        time.sleep(1)  # Inventories are dated in whole seconds.
+        self.collect_into(f"{lists}/newer" if way == "beside" else lists, forgets_kms=way == "without-kms")
+        self.verify_inventory(lists, rejected)
+        if way != "over":
+            self.verdicts[-1] = self.verdicts[-1]._replace(is_fair=False)
+
+    def verify_inventory(self, lists, rejected):
         self.judge("verify", None, self.estate.run("localhsm", "verify", "--plan", "book/plan.json", "--lists", lists,
                                                    *["--allow-new-keys"] * self.allows_new), rejected)
 
@@ -535,7 +571,7 @@ class World:
             after = truth.view(self.cluster("destination"), known)
             before = before._replace(logs_in={name: before.logs_in.get(name) and name in self.lines for name in known})
             harm = oracle.harm_on_cluster(before, after, self.is_wanted, self.wanted_users(before),
-                                          takes_all=takes_all, may_have_more=in_place)
+                                          takes_all=takes_all, may_have_more=in_place, copied=self.copied)
             harm += oracle.harm_to_guards(*guards, self.wanted_users(before), keeps_all=takes_all,
                                           wants_vault="--filter" not in self.options)
             if self.route == "new-clone":
@@ -599,7 +635,10 @@ def choose_mishap(chance, route, side):
 
 
 def tell(seed):
-    """Generates the scenario for a seed: plan, run, verify, plan again, and verify, with random disruptions between."""
+    """Generates the scenario for a seed: plan, run, verify, plan again, and verify, with random disruptions between.
+
+    Some scenarios then plan a third time after a key has changed, or collect into a directory that has an inventory.
+    """
     chance, route = random.Random(seed), ROUTES[seed % len(ROUTES)]
     has_store = chance.random() < (0.6 if "clone" in route else 0.3)
     is_guarded = not has_store and route not in ("in-place", "kms") and chance.random() < 0.7
@@ -631,4 +670,12 @@ def tell(seed):
              *mishaps(0.55, "source", "destination", "destination"), ("verify",),
              *maybe(0.7, "restore_lines"), *maybe(0.5 * has_store, "replicate_store_keys"),
              plan(), ("verify",), *maybe(0.5, "run")]
+    label = chance.choice(sorted(KEYS))
+    if chance.random() < 0.6:
+        steps += [(chance.choice(["seal_key", "seal_key", "delete_key", "swap_key"]), "source", label),
+                  *maybe(0.5, "seal_key", "destination", label), ("plan_again", *plan()[1:]),
+                  *maybe(0.3, "delete_key", "destination", label), *maybe(0.7 * (not by_aws), "run"), ("verify",)]
+    if chance.random() < 0.6:
+        steps += [mishap("destination"),
+                  ("collect_again", chance.choice(["over", "beside", *["without-kms"] * (route == "kms")]))]
     return Story(route, "store" if has_store else "guarded" if is_guarded else "plain", tuple(steps))
