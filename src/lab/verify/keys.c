@@ -484,6 +484,22 @@ static void judge_undecided_key(struct verification *verification, const struct 
 	verify_add_row(verification, &verification->keys, row);
 }
 
+static void judge_lost_copy(
+    struct verification *verification, const struct planned_key *key, struct row *row)
+{
+	judge_absent(verification, key, row);
+	verify_add_detail(verification, row,
+	    pool_format(&verification->pool,
+		"The plan relies on an earlier copy (%s), because the key can't be copied again. "
+		"If you deleted that copy on purpose, create a new plan from a fresh inventory.",
+		verify_reference(verification, key->earlier_copy)));
+	row->is_planned = true;
+	row->runbook_result = NULL; /* It would repeat that the copy exists. */
+	verify_count_key(
+	    verification, row, row->result == RESULT_MISSING ? STATE_FAILED : STATE_MISSING_DATA);
+	verify_add_row(verification, &verification->keys, row);
+}
+
 /*
  * Reports an excluded or unmovable key that has no copy. That is a failure only if the plan relies
  * on a copy that can't be created again.
@@ -493,27 +509,15 @@ static void judge_uncopied_key(struct verification *verification, const struct p
 {
 	const struct verify_side *side = &verification->destination;
 	const bool is_unmovable = key->waiver == WAIVER_FINAL;
+	const bool is_gone =
+	    key->earlier_copy != 0 && !FIND_REFERENCE(side->keys, side->n_keys, key->earlier_copy);
 
 	if (is_unmovable && key->earlier_copy != 0 && !key->is_copy_unconfirmed) {
-		judge_absent(verification, key, row);
-		verify_add_detail(verification, row,
-		    pool_format(&verification->pool,
-			"The plan relies on an earlier copy (%s), because the key can't be copied "
-			"again. "
-			"If you deleted that copy on purpose, create a new plan from a fresh "
-			"inventory.",
-			verify_reference(verification, key->earlier_copy)));
-		row->is_planned = true;
-		row->runbook_result = NULL;
-		verify_count_key(verification, row,
-		    row->result == RESULT_MISSING ? STATE_FAILED : STATE_MISSING_DATA);
-		verify_add_row(verification, &verification->keys, row);
+		judge_lost_copy(verification, key, row);
 		return;
 	}
 	row->detail = reason_of(key);
-	if (is_unmovable && side->cluster &&
-	    (key->was_copied || (key->earlier_copy != 0 && !FIND_REFERENCE(side->keys, side->n_keys,
-							       key->earlier_copy)))) {
+	if (is_unmovable && side->cluster && (key->was_copied || is_gone)) {
 		row->detail = "This key can't be migrated. The plan or an earlier run recorded a "
 			      "possible copy, but that copy isn't in the destination's inventory.";
 		tally->lost_copies++;
@@ -565,6 +569,7 @@ static void judge_earlier_copy(struct verification *verification, const struct p
 		    "from the source again. Correct the differences on the destination, or exclude "
 		    "the key with 'localhsm plan --leave-key KEY'.");
 		verify_count_key(verification, row, STATE_FAILED);
+		/* Counting needs the earlier result, which shows whether a copy exists. */
 		row->result = RESULT_DIFFERS;
 	} else {
 		row->result = row->n_differences > 0 ? RESULT_EXTRA : row->result;
@@ -739,8 +744,7 @@ static void report_earlier_copies(struct verification *verification, const struc
 		verify_warn(verification, TOPIC_CLUSTER,
 		    "For %zu %s that can't be migrated, the plan or an earlier run recorded a "
 		    "possible copy that isn't in the destination's inventory. Keep the source "
-		    "cluster "
-		    "while you still need the original.",
+		    "cluster while you still need the original.",
 		    COUNTED(tally->lost_copies, "key"));
 }
 

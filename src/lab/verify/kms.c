@@ -70,8 +70,7 @@ void verify_read_kms_keys(struct verification *verification, const struct json *
 	if (*date != '\0' && !time_parse(date, TIME_RFC3339, &verification->kms_listed_at))
 		verify_fail(verification, TOPIC_LISTS,
 		    "The date in " KMS_LIST
-		    " can't be parsed. Run 'collect --kms %s' with the same "
-		    "output directory.",
+		    " can't be parsed. Run 'collect --kms %s' with the same output directory.",
 		    verification->destination.region);
 	verification->n_unreadable_kms_keys = json_count(json_member(list, "unreadable"));
 	for (const struct json *at = json_first(keys); at; at = json_next(at))

@@ -403,8 +403,8 @@ static void check_kms_list(struct verification *verification)
 		    region, region);
 	} else if (listed == 0) {
 		verify_unchecked(verification,
-		    "The list of KMS keys in " KMS_LIST " has no date, so it might be older than "
-		    "the rest of the inventory.");
+		    "The list of KMS keys in " KMS_LIST
+		    " has no date, so it might be older than the rest of the inventory.");
 	} else if (listed < time_of_plan(verification, source) ||
 		   (source->cluster && listed < source->cluster->saved.saved_at)) {
 		verification->is_outdated = true;

@@ -15,11 +15,11 @@
 
 static void warn_unreadable(struct verification *verification, const char *cause)
 {
-	verify_add_finding(verification,
-	    &(struct verify_finding){TOPIC_RESULTS, false,
-		"The runbook's saved progress couldn't be read, so the copies that earlier plans "
-		"created might not have been compared.",
-		pool_text(&verification->pool, cause)});
+	verify_add_finding(
+	    verification, &(struct verify_finding){TOPIC_RESULTS, false,
+			      "The runbook's saved progress couldn't be read, so the copies that "
+			      "earlier plans created might not have been compared.",
+			      pool_text(&verification->pool, cause)});
 }
 
 /* Each line begins with the references of a key and its copy. A crash can truncate the last line.
