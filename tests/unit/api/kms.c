@@ -103,6 +103,54 @@ START_TEST(removing_a_key_removes_its_grant_rows)
 }
 END_TEST
 
+/* Stores a grant as earlier releases did: with a random ID, and indexed without a Region. */
+static void make_grant_old(const char *key, const char *id, const char *old_id)
+{
+	struct store *rows = estate_store(estate);
+	struct kms_row row, entry = {.kind = KMS_GRANT};
+	struct bytes data = BYTES_INIT;
+	unsigned char mac[32];
+	bool found = false;
+
+	succeed(store_begin(rows, STORE_FLUSH, &err));
+	succeed(store_kms_get(rows, KMS_GRANT, "us-east-1", id, &row, &found, &err));
+	ck_assert(found);
+	succeed(store_kms_remove(rows, row.number, &err));
+	row.number = 0;
+	(void)snprintf(row.name, sizeof(row.name), "%s", old_id);
+	succeed(store_kms_put(rows, &row, &err));
+	bytes_append_format(&data, "kms grant %s ", key);
+	bytes_append(&data, row.record.data + 8, row.record.len - 8);
+	succeed(store_mac(rows, data.data, data.len, mac, &err));
+	bytes_clear(&data);
+	bytes_append_hex(&data, mac, sizeof(mac));
+	(void)snprintf(entry.name, sizeof(entry.name), "%s", bytes_text(&data));
+	entry.owner = row.number;
+	succeed(store_kms_put(rows, &entry, &err));
+	succeed(store_commit(rows, &err));
+	bytes_done(&data);
+	kms_row_done(&row);
+}
+
+START_TEST(old_grant_of_a_multi_region_key_is_recognized)
+{
+	const char *old_id = "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef";
+	struct json *made = call("CreateKey", "{\"MultiRegion\": true}");
+	const char *key = text_of(json_member(made, "KeyMetadata"), "KeyId");
+	struct json *answer = grant(key, "first");
+
+	make_grant_old(key, text_of(answer, "GrantId"), old_id);
+	for (int i = 0; i < 2; i++) {
+		json_free(answer);
+		answer = grant(key, "first");
+		ck_assert_str_eq(text_of(answer, "GrantId"), old_id);
+		json_free(grant(key, "second"));
+	}
+	json_free(answer);
+	json_free(made);
+}
+END_TEST
+
 /* Calls a KMS operation, frees 'input', and returns the error code, or 0 on success. */
 static int attempt(const char *operation, struct bytes *input)
 {
@@ -209,6 +257,7 @@ int main(void)
 	tcase_add_checked_fixture(cases, open_estate, close_estate);
 	tcase_add_test(cases, responses_identify_the_key_material_of_a_ciphertext);
 	tcase_add_test(cases, removing_a_key_removes_its_grant_rows);
+	tcase_add_test(cases, old_grant_of_a_multi_region_key_is_recognized);
 	tcase_add_test(cases, p521_import_with_rsa_2048_oaep_is_rejected);
 	tcase_add_test(cases, ciphertexts_decrypt_across_der_length_boundaries);
 	tcase_add_test(cases, corrupting_any_ciphertext_byte_fails_decryption);
