@@ -93,6 +93,41 @@ class ShrinkingClusterTest(KeyStoreCase):
         self.assertEqual(("FAILED", "CLUSTER_NOT_FOUND"), self.connect(store))
 
 
+class UnsteadyClusterTest(KeyStoreCase):
+    def assert_keeps_working(self, store):
+        """Each command logs in again, so an HSM that had another password would lock kmsuser out."""
+        for _ in range(6):
+            self.estate.lab_command("kms", "generate-random", "--number-of-bytes", "8", "--custom-key-store-id", store)
+        self.kms.disconnect_custom_key_store(CustomKeyStoreId=store)
+        self.assertEqual(("CONNECTED", None), self.connect(store))
+
+    def test_connecting_while_an_hsm_has_a_fault(self):
+        store = self.make_store()
+        hsm = self.client("cloudhsmv2").describe_clusters()["Clusters"][0]["Hsms"][1]["HsmId"]
+        self.connect(store)
+        key, _ = self.make_key(store)
+        for kind in "unreachable", "lost-write", "refuses", "lost-answer":
+            self.estate.lab_command("kms", "disconnect-custom-key-store", "--custom-key-store-id", store)
+            self.estate.lab_command("fault", "set", "--hsm-id", hsm, "--kind", kind)
+            self.estate.lab_command("kms", "connect-custom-key-store", "--custom-key-store-id", store)
+            self.estate.lab_command("fault", "clear")
+            # The server must notice that its login has ended, even if the password is the same.
+            self.kms.encrypt(KeyId=key, Plaintext=b"x")
+            self.assert_keeps_working(store)
+
+    def test_connecting_while_an_hsm_joins(self):
+        store = self.make_store()
+        for wait in "1s", "3m":
+            self.kms.disconnect_custom_key_store(CustomKeyStoreId=store)
+            self.estate.lab_command("set", "lag", "realistic")
+            self.client("cloudhsmv2").create_hsm(ClusterId=self.cluster, AvailabilityZone="us-east-1a")
+            self.pass_time(wait)
+            self.connect(store)
+            self.pass_time("1h")
+            self.estate.lab_command("set", "lag", "none")
+            self.assert_keeps_working(store)
+
+
 class KeyStoreTest(KeyStoreCase):
     def test_commands_and_the_server_share_a_key_store(self):
         def kms(*words):

@@ -14,6 +14,7 @@
 #include "localhsm/key.h"
 #include "store/rows/estate.h"
 #include "store/rows/partition.h"
+#include "topology/topology.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -28,7 +29,7 @@ struct link {
 	char id[KMS_STORE_ID_LEN + 1];
 	char *anchor; /* The cluster's CA certificate. */
 	/*
-	 * The encrypted kmsuser password that was used to log in. The password changes each time
+	 * The encrypted kmsuser password that was used to log in. The ciphertext changes each time
 	 * the key store is connected, so an old value shows that this login is out of date.
 	 */
 	struct bytes password;
@@ -252,23 +253,60 @@ static const char *connection_error_code(int rc)
 	return "INTERNAL_ERROR";
 }
 
+/* Sets *is_reliable to true if every HSM of the cluster would store a change now. */
+static int check_reliable(
+    struct store *store, const char *cluster_id, bool *is_reliable, struct error *err)
+{
+	struct topology_cluster cluster;
+	bool found = false;
+	int rc = store_begin_read(store, err);
+
+	if (rc != 0)
+		return rc;
+	rc = topology_find(store, cluster_id, NULL, 0, &cluster, &found, err);
+	store_end_read(store);
+	if (rc != 0)
+		return rc;
+	*is_reliable = found && cluster.n_joining == 0;
+	for (size_t i = 0; i < cluster.n_hsms; i++)
+		*is_reliable = *is_reliable && faults_allow_changes(&cluster.hsms[i].faults);
+	topology_cluster_done(&cluster);
+	return 0;
+}
+
 /* Changes the kmsuser password to a random value that only KMS knows. */
 static int change_password(
-    struct estate *estate, struct key_store *row, struct link *link, struct error *err)
+    struct store *store, struct link *link, struct secret *password, struct error *err)
 {
 	static const char characters[] =
 	    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789ab";
-	struct store *store = estate_store(estate);
-	struct secret password = SECRET_INIT;
-	int rc = secret_resize(&password, NEW_PASSWORD_LEN) == 0 ? 0 : error_raise(err, ERR_MEMORY);
+	int rc = secret_resize(password, NEW_PASSWORD_LEN) == 0 ? 0 : error_raise(err, ERR_MEMORY);
 
 	if (rc == 0)
-		rc = ports_random(store_ports(store), password.data, password.len, err);
-	for (size_t i = 0; rc == 0 && i < password.len; i++)
-		password.data[i] = (unsigned char)characters[password.data[i] & 63U];
+		rc = ports_random(store_ports(store), password->data, password->len, err);
+	if (rc != 0)
+		return rc;
+	for (size_t i = 0; i < password->len; i++)
+		password->data[i] = (unsigned char)characters[password->data[i] & 63U];
+	return user_change_password(
+	    link->connection, KMS_USER, ROLE_CRYPTO_USER, password, NULL, err);
+}
+
+/*
+ * Changes the kmsuser password, unless an HSM would miss the change (the guess KMS_STORE_PASSWORD).
+ * That HSM would reject KMS's later logins, and lock kmsuser out. An unchanged password is also
+ * encrypted again, so that is_stale() detects the new connection.
+ */
+static int renew_password(
+    struct store *store, struct key_store *row, struct link *link, struct error *err)
+{
+	struct secret password = SECRET_INIT;
+	bool is_reliable = false;
+	int rc = check_reliable(store, row->cluster_id, &is_reliable, err);
+
 	if (rc == 0)
-		rc = user_change_password(
-		    link->connection, KMS_USER, ROLE_CRYPTO_USER, &password, NULL, err);
+		rc = is_reliable ? change_password(store, link, &password, err)
+				 : key_store_unseal(store, row, &password, err);
 	if (rc == 0)
 		rc = key_store_seal(store, row, &password, err);
 	secret_done(&password);
@@ -295,7 +333,7 @@ int key_store_connect(
 		if (rc == ERR_CREDENTIALS)
 			(void)snprintf(error, 48, "INVALID_CREDENTIALS");
 		else if (rc == 0)
-			rc = change_password(estate, row, link, &reason);
+			rc = renew_password(estate_store(estate), row, link, &reason);
 	}
 	if (rc == 0 && error[0] == '\0')
 		return cache_link(estate, row, link, err);
@@ -344,7 +382,7 @@ static int refuse(const struct kms_key *key, struct error *err)
 
 /*
  * Returns true if a cached connection is out of date. This happens when another process reconnects
- * the key store, which changes the kmsuser password.
+ * the key store, which encrypts the kmsuser password again.
  */
 static bool is_stale(const struct link *link, const struct key_store *row)
 {
