@@ -289,6 +289,9 @@ class CryptoTest(EndpointTest):
                          algorithm=algorithm, spec=spec)
         rsa, _ = self.make(Origin="EXTERNAL", KeySpec="RSA_2048", KeyUsage="SIGN_VERIFY")
         self.refused("UnsupportedOperationException", "cannot be used for KeySpec RSA_2048", self.parameters, key=rsa)
+        self.refused("ValidationException", "Wrapping algorithm RSA_AES_KEY_WRAP_SHA_256 and wrapping key spec "
+                     "RSA_3072 cannot be used to import a SYMMETRIC_DEFAULT key.", self.parameters,
+                     key=self.make(Origin="EXTERNAL")[0], algorithm="RSA_AES_KEY_WRAP_SHA_256", spec="RSA_3072")
         self.pass_time("24h1s")
         self.refused("ExpiredImportTokenException", "24 hours", bring, KeyId=key, **both, **FOREVER)
 
@@ -331,6 +334,34 @@ class CryptoTest(EndpointTest):
         self.assertAlmostEqual(day, calendar.timegm(time.strptime(record["eventTime"], "%Y-%m-%dT%H:%M:%SZ")), delta=5)
         self.bring(key, material)
         self.assertEqual(b"text", self.kms.decrypt(CiphertextBlob=blob)["Plaintext"])
+
+    def test_valid_to_is_the_earliest_expiry_of_the_permanent_material(self):
+        key, _ = self.make(Origin="EXTERNAL")
+        parameters = self.parameters(key)
+        now = time.time() + self.estate.lab_command("clock", "show").data["seconds-ahead"]
+
+        def days_left():
+            metadata = self.call("DescribeKey", KeyId=key)["KeyMetadata"]
+            self.assertEqual("ValidTo" in metadata, metadata["ExpirationModel"] == "KEY_MATERIAL_EXPIRES")
+            return round((metadata["ValidTo"] - now) / 86400) if "ValidTo" in metadata else None
+
+        self.bring(key, os.urandom(32))
+        for days, before, after in (200, None, 200), (300, 200, 200), (None, 200, 200), (100, 200, 100):
+            self.call("ImportKeyMaterial", KeyId=key, ImportToken=parameters["ImportToken"],
+                      ImportType="NEW_KEY_MATERIAL", EncryptedKeyMaterial=self.wrap(parameters, os.urandom(32)),
+                      **({"ValidTo": now + days * 86400} if days else FOREVER))
+            self.assertEqual(before, days_left())
+            self.call("RotateKeyOnDemand", KeyId=key)
+            self.assertEqual(after, days_left())
+
+    def test_canceling_a_deletion_disables_only_a_key_that_has_material(self):
+        (key, _), material = self.make(Origin="EXTERNAL"), os.urandom(32)
+        for canceled, imported in ("PendingImport", "Enabled"), ("Disabled", "Disabled"):
+            self.kms.schedule_key_deletion(KeyId=key)
+            self.kms.cancel_key_deletion(KeyId=key)
+            self.assertEqual(canceled, self.state(key))
+            self.bring(key, material)
+            self.assertEqual(imported, self.state(key))
 
     def test_rotation_to_imported_material(self):
         key, arn = self.make(Origin="EXTERNAL")

@@ -72,6 +72,19 @@ class ReplicaTest(RegionsTest):
         self.assertEqual({**new, "KeyState": "Enabled", "Enabled": True,
                           "CurrentKeyMaterialId": primary["CurrentKeyMaterialId"]}, self.describe(key, WEST))
 
+    def test_each_region_has_its_own_named_grants(self):
+        def create(client):
+            made = {client.create_grant(KeyId=key, Name=name, **GRANT)["GrantId"] for name in "abc"}
+            self.assertCountEqual(made, [grant["GrantId"] for grant in client.list_grants(KeyId=key)["Grants"]])
+            return made
+
+        key = self.replicated(WEST)
+        home, west = create(self.kms), create(self.west)
+        self.assertEqual(6, len(home | west))
+        for grant in home:
+            self.kms.revoke_grant(KeyId=key, GrantId=grant)
+        self.assertEqual((west, home), (create(self.west), create(self.kms)))
+
     def test_primary_and_replicas_are_interoperable(self):
         key = self.replicated(WEST, TOKYO)
         self.assert_interoperable(key, self.kms, self.west)
@@ -332,6 +345,27 @@ class ImportTest(RegionsTest):
             new, *rest = observe(key, region)
             self.assertNotEqual(old, new)
             self.assertEqual([False, [("NON_CURRENT", False), ("CURRENT", True)]], rest)
+
+    def test_strict_mode_rejects_new_material_during_a_rotation(self):
+        key, second = self.replicated(Origin="EXTERNAL"), os.urandom(32)
+        self.bring(key, HOME, os.urandom(32))
+        pending = self.bring(key, HOME, second, ImportType="NEW_KEY_MATERIAL")
+        again = self.wrapped(key, HOME, second)
+        third = {"operation": "ImportKeyMaterial", "ImportType": "NEW_KEY_MATERIAL",
+                 **self.wrapped(key, HOME, os.urandom(32))}
+        self.estate.lab_command("set", "strict", "on")
+        self.addCleanup(self.estate.lab_command, "set", "strict", "off")
+        self.call("RotateKeyOnDemand", KeyId=key)
+        self.refused(STATE, f"(id: {pending}) is pending rotation.", self.call, **third)
+        self.call("ImportKeyMaterial", **again)
+        self.pass_time("10s")
+        self.call(**third)
+        self.assertEqual(["NON_CURRENT", "CURRENT", READY], [state for state, _ in self.materials(key, HOME)])
+
+        generated = self.replicated()
+        for completed in range(2):
+            self.call("RotateKeyOnDemand", KeyId=generated)
+            self.assertEqual(completed, len(self.call("ListKeyRotations", KeyId=generated)["Rotations"]))
 
     def test_rotation_requires_the_new_material_in_every_region(self):
         key, first, second = self.replicated(Origin="EXTERNAL"), os.urandom(32), os.urandom(32)

@@ -50,11 +50,16 @@ static int check_wrapping(const struct kms_key *key, const char *name, const cha
 		return error_raisef(
 		    err, ERR_KMS_UNSUPPORTED, "WrappingAlgorithm %s is not supported.", name);
 	/* See importing-keys-get-public-key-and-token in the KMS Developer Guide. */
-	if (import_uses_aes_key_wrap(*wrapping) && !is_private &&
-	    !guess_holds(GUESS_KMS_SECRETS_BY_OAEP))
-		return 0;
-	if (import_uses_aes_key_wrap(*wrapping) != is_private &&
-	    (type != KEY_EC || (key->spec == KMS_ECC_NIST_P521 && strcmp(spec, "RSA_2048") == 0)))
+	if (import_uses_aes_key_wrap(*wrapping)) {
+		if (is_private || !guess_holds(GUESS_KMS_SECRETS_BY_OAEP))
+			return 0;
+		/* A public transcript of January 2024 shows this error for SYMMETRIC_DEFAULT. */
+		return error_raise_known(err, ERR_API_INVALID_REQUEST,
+		    "Wrapping algorithm %s and wrapping key spec %s cannot be used to import a %s "
+		    "key.",
+		    name, spec, kms_spec_names[key->spec]);
+	}
+	if (type == KEY_RSA || (key->spec == KMS_ECC_NIST_P521 && strcmp(spec, "RSA_2048") == 0))
 		return error_raisef(err, ERR_KMS_UNSUPPORTED,
 		    "WrappingAlgorithm %s with WrappingKeySpec %s cannot be used for KeySpec %s.",
 		    name, spec, kms_spec_names[key->spec]);
@@ -242,22 +247,33 @@ static int read_type(
 	return 0;
 }
 
-static int check_none_pending(
-    struct store *store, const struct kms_key *key, const char *id, struct error *err)
+static int refuse_second_pending(
+    const struct kms_key *key, const char *id, const char *pending_id, struct error *err)
 {
-	struct kms_material pending;
 	char arn[KMS_ARN_SIZE];
-	bool found = false;
-	int rc = kms_material_pending(store, key, &pending, &found, err);
 
-	if (rc != 0 || !found)
-		return rc;
-	kms_material_done(&pending);
 	kms_arn(key, arn);
 	return error_raise_known(err, ERR_KMS_STATE,
 	    "New key material (id: %s) cannot be imported into KMS key %s, because another key "
 	    "material (id: %s) is pending rotation.",
-	    id, arn, pending.id);
+	    id, arn, pending_id);
+}
+
+static int check_none_pending(
+    struct store *store, const struct kms_key *key, const char *id, struct error *err)
+{
+	struct kms_material pending;
+	bool found = false;
+	int rc;
+
+	/* During a delayed rotation, clients see the stored current material as pending. */
+	if (kms_rotation_is_delayed(store, key))
+		return refuse_second_pending(key, id, key->material, err);
+	rc = kms_material_pending(store, key, &pending, &found, err);
+	if (rc != 0 || !found)
+		return rc;
+	kms_material_done(&pending);
+	return refuse_second_pending(key, id, pending.id, err);
 }
 
 static int refuse_other_id(const char *expected, struct error *err)

@@ -95,7 +95,10 @@ static int schedule_deletion(
 	return kms_end(estate, rc, &key, err);
 }
 
-/* Cancels a scheduled deletion. As on AWS, the key is left disabled. */
+/*
+ * Cancels a scheduled deletion. As on AWS, the key is left disabled. A key without material returns
+ * to PendingImport instead, and an import enables it (KMS API Reference, ImportKeyMaterial).
+ */
 static int cancel_deletion(
     struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
 {
@@ -105,7 +108,8 @@ static int cancel_deletion(
 	if (rc == 0) {
 		key.deletion = 0;
 		key.deletion_days = 0;
-		key.is_disabled = true;
+		if (key.has_material)
+			key.is_disabled = true;
 		rc = kms_key_put(estate_store(estate), &key, err);
 	}
 	if (rc == 0)

@@ -7,6 +7,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 void kms_put_time(
     struct json_writer *answer, const char *name, struct store *store, int64_t monotonic)
@@ -32,36 +33,44 @@ void kms_put_algorithms(struct json_writer *answer, const struct kms_key *key)
 	json_write_end(answer);
 }
 
-static const char *expiration_model(const struct kms_material *material)
+static const char *expiration_model(int64_t expires)
 {
-	return material->expires != 0 ? "KEY_MATERIAL_EXPIRES" : "KEY_MATERIAL_DOES_NOT_EXPIRE";
+	return expires != 0 ? "KEY_MATERIAL_EXPIRES" : "KEY_MATERIAL_DOES_NOT_EXPIRE";
 }
 
 void kms_put_expiry(
     struct json_writer *answer, struct store *store, const struct kms_material *material)
 {
-	json_write_text(answer, "ExpirationModel", expiration_model(material));
+	json_write_text(answer, "ExpirationModel", expiration_model(material->expires));
 	if (material->expires != 0)
 		kms_put_time(answer, "ValidTo", store, material->expires);
 }
 
 /*
- * Writes the ValidTo field if the key's imported material expires. Sets *model to the value for the
- * ExpirationModel field. Does nothing if the key has no material.
+ * Writes the ValidTo field, and sets *model to the value for the ExpirationModel field. Both
+ * describe the permanent material that expires first (KMS API Reference, KeyMetadata).
  */
 static int put_expiry(struct json_writer *answer, struct store *store, const struct kms_key *key,
     const char **model, struct error *err)
 {
-	struct kms_material material;
-	bool found = false;
-	int rc = kms_material_get(store, key->region, key->material, &material, &found, err);
+	struct kms_material *materials = NULL;
+	size_t count = 0;
+	int64_t earliest = 0;
+	const int rc = kms_material_list(store, key, &materials, &count, err);
 
-	if (rc != 0 || !found)
+	if (rc != 0)
 		return rc;
-	if (material.expires != 0)
-		kms_put_time(answer, "ValidTo", store, material.expires);
-	*model = expiration_model(&material);
-	kms_material_done(&material);
+	for (size_t i = 0; i < count; i++) {
+		if (materials[i].expires != 0 && (earliest == 0 || materials[i].expires < earliest))
+			earliest = materials[i].expires;
+		/* Any material after the current one is pending rotation. */
+		if (strcmp(materials[i].id, key->material) == 0)
+			break;
+	}
+	kms_materials_free(materials, count);
+	if (earliest != 0)
+		kms_put_time(answer, "ValidTo", store, earliest);
+	*model = expiration_model(earliest);
 	return 0;
 }
 

@@ -83,6 +83,8 @@ MUST_CHECK int kms_generate(struct store *store, enum kms_spec spec, struct secr
  * (rotation.c). This changes only the copy in 'key', which the caller must not store.
  */
 MUST_CHECK int kms_delay_rotation(struct store *store, struct kms_key *key, struct error *err);
+/* Returns true if kms_delay_rotation() would show the key's stored rotation as in progress. */
+bool kms_rotation_is_delayed(struct store *store, const struct kms_key *key);
 
 /* Key lookup and transactions (find.c). */
 

@@ -98,21 +98,25 @@ static int disable_rotation(struct estate *estate, const struct json *input,
 	return set_rotation(estate, input, 0, err);
 }
 
+bool kms_rotation_is_delayed(struct store *store, const struct kms_key *key)
+{
+	return key->on_demand_start != 0 && key->on_demand_end == 0 &&
+	       store_monotonic_now(store) < key->on_demand_start + STRICT_DELAY;
+}
+
 /*
  * A script on AWS can wait for OnDemandRotationStartDate to appear, and then for the new material.
  * The rotation isn't stored as pending, because localhsm 0.5.0 would drop it in a shared estate.
  */
 int kms_delay_rotation(struct store *store, struct kms_key *key, struct error *err)
 {
-	const int64_t end = key->on_demand_start + STRICT_DELAY;
 	struct kms_material *materials = NULL;
 	size_t count = 0;
 	int rc;
 
-	if (key->on_demand_start == 0 || key->on_demand_end != 0 ||
-	    end <= store_monotonic_now(store))
+	if (!kms_rotation_is_delayed(store, key))
 		return 0;
-	key->on_demand_end = end;
+	key->on_demand_end = key->on_demand_start + STRICT_DELAY;
 	rc = kms_material_list(store, key, &materials, &count, err);
 	for (size_t i = 1; rc == 0 && i < count; i++) {
 		if (strcmp(materials[i].id, key->material) == 0)
