@@ -162,6 +162,21 @@ static int advise_removing(struct visit *visit, struct error *err)
 	return rc;
 }
 
+/* Suggests 'localhsm join', which updates a cluster's addresses and keeps its other settings. */
+static int advise_joining(
+    struct visit *visit, const struct cluster_view *cluster, struct error *err UNUSED)
+{
+	const struct config *config = visit->app->host.config;
+	const size_t index = config_find_cluster(config, cluster->cluster_id);
+
+	if (index < config_cluster_count(config) && !lab_has_address(config, index, cluster)) {
+		bytes_append_text(&visit->commands, "\n  ");
+		quoted_append_words(
+		    &visit->commands, "localhsm", "join", "--cluster-id", cluster->cluster_id);
+	}
+	return 0;
+}
+
 static int advise(struct command_context *context, struct visit *visit, struct error *err)
 {
 	struct bytes text = BYTES_INIT;
@@ -171,6 +186,10 @@ static int advise(struct command_context *context, struct visit *visit, struct e
 	rc = client_host_each_cluster(visit->app, visit_cluster, visit, err);
 	if (rc == 0)
 		rc = advise_removing(visit, err);
+	/* 'localhsm join' comes last, because it rejects a configuration with unknown clusters. */
+	visit->callback = advise_joining;
+	if (rc == 0)
+		rc = client_host_each_cluster(visit->app, visit_cluster, visit, err);
 	/*
 	 * Don't suggest any changes if the user deliberately configured a single cluster by IP
 	 * address.

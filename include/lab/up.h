@@ -124,6 +124,8 @@ MUST_CHECK int lab_identify(const struct lab *lab, const struct config *config, 
     char id[RESOURCE_ID_MAX + 1], struct error *err);
 /* Returns true if clients can connect to the cluster, which must be initialized and have an HSM. */
 bool lab_cluster_accepts_clients(const struct cluster_view *cluster);
+/* Returns true if entry number 'index' has the IP address of one of the cluster's HSMs. */
+bool lab_has_address(const struct config *config, size_t index, const struct cluster_view *cluster);
 /*
  * Adds an existing cluster to the in-memory client configuration, and writes the cluster's CA
  * certificate file. The caller must save the configuration.

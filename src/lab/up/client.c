@@ -147,8 +147,7 @@ int lab_enter_cluster(
 	return rc;
 }
 
-static bool has_address(
-    const struct config *config, size_t index, const struct cluster_view *cluster)
+bool lab_has_address(const struct config *config, size_t index, const struct cluster_view *cluster)
 {
 	for (size_t i = 0; i < config_server_count(config, index); i++) {
 		for (size_t j = 0; j < cluster->n_hsms; j++) {
@@ -220,7 +219,7 @@ int lab_join_cluster(const struct lab *lab, const struct cluster_view *cluster, 
 	if (rc == 0 && !is_configured(lab->config, job.cluster_id)) {
 		*is_changed = true;
 		rc = job_configure(&job, lab->config, job.is_first, err);
-	} else if (rc == 0 && (*ca_file || !has_address(lab->config, index, cluster) ||
+	} else if (rc == 0 && (*ca_file || !lab_has_address(lab->config, index, cluster) ||
 				  strcmp(job.ca_file, config_ca_file(lab->config, index)) != 0)) {
 		*is_changed = true;
 		rc = repair(&job, index, err);

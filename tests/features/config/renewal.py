@@ -99,6 +99,20 @@ class RenewalTest(LabTest):
         self.estate.run("configure-cli", "--cluster-id", self.estate.clusters["saved"], check=True)
         self.estate.ask("user", "list")
 
+    def test_load_suggests_commands_that_update_stale_addresses(self):
+        where = ("--cluster-id", self.estate.clusters["old"])
+        self.estate.lab_command("snapshot", "save", "before")
+        self.estate.lab_command("cloudhsmv2", "create-hsm", *where, "--availability-zone", "us-east-1b")
+        self.estate.lab_command("cloudhsmv2", "delete-hsm", *where, "--eni-ip", "10.0.1.4")
+        self.estate.run("configure-cli", *where, "--disable-key-availability-check", check=True)
+        self.estate.up("later", "--hsms", "1")
+        warning = self.estate.lab_command("snapshot", "load", "--replace", "before").stderr
+        self.assertNotEqual(self.estate.cli("user", "list", *where).status, 0)
+        self.estate.shell(" && ".join(warning.partition("these commands:")[2].strip().splitlines()))
+        self.estate.ask("user", "list")
+        self.assertTrue(self.cluster_of("cli")["options"]["disable_key_availability_check"])
+        self.assertEqual(self.estate.lab_command("snapshot", "load", "--replace", "before").stderr, "")
+
     def test_files_edited_by_the_user_are_not_overwritten(self):
         for edit in ("openssl req -x509 -newkey ed25519 -nodes -keyout ca.key -subj /CN=ours -out customerCA.crt",
                      "echo a note >>customerCA.crt", "mv customerCA.crt ours; ln -s ours customerCA.crt"):
