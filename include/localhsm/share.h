@@ -48,6 +48,8 @@ struct share_view {
  * reads only local files, and doesn't connect to the database.
  */
 MUST_CHECK int share_describe(const char *home, struct share_view *view, struct error *err);
+/* Returns true if this open estate is stored in a shared database. */
+bool estate_is_shared(struct estate *estate);
 
 /* Arguments for share_estate() and share_join(). All pointers are borrowed. */
 struct share_request {

@@ -18,6 +18,7 @@
 #include "base/locks.h"
 #include "localhsm/crypto-context.h"
 #include "localhsm/host.h"
+#include "localhsm/share.h"
 #include "server/connections.h"
 
 #include <assert.h>
@@ -37,6 +38,12 @@
  * one slow operation from blocking all other operations.
  */
 #define WORKERS_PER_OPERATION 8
+/*
+ * The limits are lower for a shared estate, because each worker keeps a connection to a database
+ * server that other hosts need too.
+ */
+#define SHARED_WORKERS 4
+#define SHARED_WORKERS_PER_OPERATION 3
 /*
  * Interval at which the standby thread checks the event loop thread. If one request blocks the
  * event loop for a whole interval, the standby thread takes over the loop.
@@ -71,6 +78,7 @@ struct server {
 	pthread_mutex_t lock; /* Protects all of the fields below. */
 	pthread_cond_t standby_alarm, thread_ended;
 	struct worker workers[WORKERS];
+	bool is_shared; /* True if the most recent request found a shared estate. */
 	struct job *waiting, *answered;
 	/* The request that the leader thread is handling, or NULL while it runs the event loop. */
 	const struct job *leader_job;
@@ -123,16 +131,19 @@ static const char *operation_of(const struct job *job)
  */
 static struct worker *find_worker(struct server *server, const struct job *job)
 {
+	const size_t n_workers = server->is_shared ? SHARED_WORKERS : WORKERS;
+	const unsigned per_operation =
+	    server->is_shared ? SHARED_WORKERS_PER_OPERATION : WORKERS_PER_OPERATION;
 	struct worker *first = NULL;
 	unsigned same_operation = 0;
 
-	for (struct worker *at = server->workers; at < server->workers + WORKERS; at++) {
+	for (struct worker *at = server->workers; at < server->workers + n_workers; at++) {
 		if (at->job)
 			same_operation += strcmp(operation_of(at->job), operation_of(job)) == 0;
 		else if (!first)
 			first = at;
 	}
-	return same_operation < WORKERS_PER_OPERATION ? first : NULL;
+	return same_operation < per_operation ? first : NULL;
 }
 
 /*
@@ -162,6 +173,11 @@ static void alert_standby(struct server *server)
 	}
 }
 
+static bool has_shared_estate(const struct host *host)
+{
+	return host->estate && estate_is_shared(host->estate);
+}
+
 /*
  * Handles one request, releasing the server's lock meanwhile. Returns false if another thread took
  * over the event loop during the request.
@@ -180,8 +196,13 @@ static bool do_job(struct server *server, struct job **link)
 
 	pthread_mutex_unlock(&server->lock);
 	server_answer(worker->host, &server->access, &job->request, &job->answer);
+	/* The estate might have become shared after this worker was chosen. */
+	if (worker >= server->workers + SHARED_WORKERS && has_shared_estate(worker->host))
+		host_reset(worker->host);
 	pthread_mutex_lock(&server->lock);
 
+	if (worker->host->estate)
+		server->is_shared = has_shared_estate(worker->host);
 	worker->job = NULL;
 	job->next = server->answered;
 	server->answered = job;
@@ -324,6 +345,7 @@ static struct server *new_server(struct host *host, const struct server_access *
 	if (!server)
 		return NULL;
 	server->access = *access;
+	server->is_shared = has_shared_estate(host);
 	init_workers(server->workers, host);
 	pthread_mutex_init(&server->lock, NULL);
 	pthread_condattr_init(&monotonic);

@@ -150,3 +150,8 @@ int share_upgrade(
 {
 	return store_upgrade(home, ports, from, to, err);
 }
+
+bool estate_is_shared(struct estate *estate)
+{
+	return store_is_shared(estate_store(estate));
+}
