@@ -241,7 +241,8 @@ static int configure(struct sqlite_db *db, struct error *err)
 	sqlite3_db_config(db->sqlite, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
 	checkpoint_install_hook(db);
 	db->flushes = false;
-	return sqlite_script(db, "PRAGMA synchronous = NORMAL", err);
+	/* Temporary files would need a writable directory outside the estate. */
+	return sqlite_script(db, "PRAGMA synchronous = NORMAL; PRAGMA temp_store = MEMORY", err);
 }
 
 static int connect_to(struct sqlite_db *db, enum medium medium, struct error *err)

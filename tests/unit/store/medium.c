@@ -10,6 +10,7 @@
 
 #include <dlfcn.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -130,6 +131,42 @@ START_TEST(database_is_readable_on_read_only_media)
 }
 END_TEST
 
+static void overwrite_many_pages(char filler)
+{
+	char name[16], value[2000] = "";
+
+	memset(value, filler, sizeof(value) - 1);
+	for (int i = 0; i < 200; i++) {
+		(void)snprintf(name, sizeof(name), "large-%d", i);
+		succeed(store_setting_set(store, name, value, &err));
+	}
+}
+
+static size_t count_open_files(void)
+{
+	size_t count = 0;
+
+	for (int fd = 0; fd < 1024; fd++)
+		count += fcntl(fd, F_GETFD) != -1;
+	return count;
+}
+
+/* By default, SQLite moves a savepoint's journal to a temporary directory above 64 KiB. */
+START_TEST(large_savepoint_needs_no_temporary_file)
+{
+	size_t before;
+
+	succeed(store_begin(store, STORE_NO_FLUSH, &err));
+	overwrite_many_pages('a');
+	before = count_open_files();
+	succeed(store_part_begin(store, &err));
+	overwrite_many_pages('b');
+	ck_assert_uint_eq(count_open_files(), before);
+	succeed(store_part_undo(store, &err));
+	succeed(store_commit(store, &err));
+}
+END_TEST
+
 static bool mmap_fails;
 
 /*
@@ -170,6 +207,7 @@ int main(void)
 	tcase_add_loop_test(
 	    tcase, database_is_readable_on_read_only_media, DATABASE_ALONE, WITH_ALL + 1);
 	tcase_add_test(tcase, file_system_without_shared_mmap_is_reported);
+	tcase_add_test(tcase, large_savepoint_needs_no_temporary_file);
 	suite_add_tcase(suite, tcase);
 	return unit_run(suite);
 }
