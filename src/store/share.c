@@ -16,7 +16,18 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Copies every table into the server's empty tables, and commits the server's transaction. */
+/*
+ * A slot that no process ever locks. PostgreSQL's slots are odd, and SQLite's are at least 2^50.
+ * Zero wouldn't do, because it is the slot of every process that hasn't logged in.
+ */
+#define UNUSED_SLOT (INT64_C(1) << 49)
+
+/*
+ * Copies every table into the server's empty tables, and commits the server's transaction.
+ *
+ * The copied logins are ended, because their processes can still have locks on this server. Their
+ * rows remain, so that the logouts reach the audit log.
+ */
 static int copy_tables_and_commit(
     struct db *from, struct db *server, const struct ports *ports, struct error *err)
 {
@@ -28,6 +39,8 @@ static int copy_tables_and_commit(
 		if (rc == 0)
 			rc = ports_check_interrupt(ports, err);
 	}
+	if (rc == 0)
+		rc = db_run(server, err, "UPDATE login SET slot = ?", "i", UNUSED_SLOT);
 	return rc != 0 ? rc : db_commit(server, err);
 }
 

@@ -12,8 +12,8 @@ import threading
 import lab
 import postgres
 import sanitizers
-from hosts import SharedTest, Team, keys_of, make_key, said
-from lab import ALICE
+from hosts import Endpoint, SharedTest, Team, keys_of, make_key, said, together
+from lab import ADMIN, ALICE, LOGIN_ALICE, LiveSession
 
 SECRET = "it's a \\ s3cr3t"
 # This script imitates a web server. It loads the library, forks, and removes the libpq variables in the worker.
@@ -220,6 +220,39 @@ class EnvironmentTest(SharedTest):
     def test_too_many_connections_is_recognized_in_any_language(self):
         address = self.stand_in([(b"E", "SВАЖНО\0C53300\0Mслишком много клиентов\0\0".encode())])
         self.refuses("has too many connections", self.team.host().run("localhsm", *self.team.share_words(address)))
+
+    def test_serve_needs_at_most_four_connections(self):
+        self.server.sql("CREATE ROLE frugal LOGIN CONNECTION LIMIT 5 IN ROLE lab")
+        host = self.team.share(self.address("frugal"), self.snapshot)
+        endpoint = self.keep(Endpoint(host))
+        key = endpoint.kms("CreateKey")[1]["KeyMetadata"]["KeyId"]
+        # A trigger slows the writes down, so that the requests overlap.
+        self.sql(f"""CREATE FUNCTION pause() RETURNS trigger LANGUAGE plpgsql
+                         AS 'BEGIN PERFORM pg_sleep(0.1); RETURN NULL; END';
+                     CREATE TRIGGER pause AFTER UPDATE ON {self.team.schema}.kms EXECUTE FUNCTION pause()""")
+        requests = [lambda: endpoint.kms("RotateKeyOnDemand", KeyId=key), lambda: endpoint.kms("CreateKey")] * 6
+        self.assertEqual({200}, {status for status, _ in together(*requests)})
+        host.lab_command("status")
+
+    def test_socket_directory_can_contain_an_at_sign(self):
+        directory = os.path.join(self.keep(tempfile.TemporaryDirectory()), "job@2")
+        os.symlink(self.server.dir, directory)
+        self.team.share(f"host={directory} dbname=lab user=lab", self.snapshot)
+        for url in None, f"postgresql://lab@/lab?host=/nonexistent@1,{directory}":
+            self.team.join(url).ask("user", "list")
+        self.refuses("not a PostgreSQL connection string", self.team.host().run(
+            "localhsm", "join", self.team.invitation, "--database", f"host={directory},word@localhost"))
+
+    def test_copies_of_a_snapshot_have_no_logins(self):
+        original = self.team.share(self.address(), self.snapshot)
+        self.keep(LiveSession(original)).must(LOGIN_ALICE)
+        original.lab_command("snapshot", "save", "busy")
+        shared = Team(self.lab).share(self.address(), original.path("busy"))
+        shared.lab_command("snapshot", "save", "again")
+        local = self.team.host(shared.path("again"))
+        original.lab_command("snapshot", "load", "busy", "--replace")
+        for host in shared, local, original:
+            host.ask("user", "delete", "--username", "alice", "--role", "crypto-user", as_user=ADMIN)
 
     def test_missing_replica_identity_is_reported_and_repaired(self):
         host = self.team.share(self.address(), self.snapshot)

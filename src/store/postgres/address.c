@@ -55,6 +55,23 @@ static bool has_stray_password(const PQconninfoOption *option)
 }
 
 /*
+ * Returns true if a host name in the comma-separated list contains '@'. A socket directory may
+ * contain that character, and the name of an abstract socket starts with it.
+ */
+static bool has_stray_at_sign(const char *hosts)
+{
+	const char *host = hosts;
+
+	for (const char *at = hosts; *at != '\0'; at++) {
+		if (*at == ',')
+			host = at + 1;
+		else if (*at == '@' && at != hosts && *host != '/')
+			return true;
+	}
+	return false;
+}
+
+/*
  * Returns true if libpq appears to have misparsed the connection string. An unescaped '@' or '/' in
  * a password puts part of the password into the host, port, or database name.
  */
@@ -62,7 +79,7 @@ static bool is_misread(PQconninfoOption *given)
 {
 	const char *host = find(given, "host"), *port = find(given, "port");
 
-	return (host[0] != '\0' && strchr(host + 1, '@')) || strchr(find(given, "dbname"), '@') ||
+	return has_stray_at_sign(host) || strchr(find(given, "dbname"), '@') ||
 	       strspn(port, "0123456789,") != strlen(port) || has_stray_password(given);
 }
 
