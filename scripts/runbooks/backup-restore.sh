@@ -59,7 +59,7 @@ keep=$(newest_backup "clusterIds=$cluster")
 run api modify-backup-attributes --backup-id "$keep" --never-expires --query Backup.NeverExpires
 run localhsm clock advance --by 30d >/dev/null
 expect_equal 'Backups older than a week have expired' true "$(localhsm cloudhsmv2 describe-backups \
-	--filters "clusterIds=$cluster,neverExpires=false" | jq '.Backups | length <= 8')"
+	--filters "clusterIds=$cluster,neverExpires=false,states=READY" | jq '.Backups | length <= 8')"
 expect_equal 'State of the backup that never expires' READY "$(api describe-backups --filters "backupIds=$keep" \
 	--query 'Backups[0].BackupState')"
 

@@ -597,9 +597,6 @@ MUST_CHECK int estate_latest_backup(struct estate *estate, const struct cluster_
  * HSM.
  */
 MUST_CHECK int estate_back_up(struct estate *estate, const char *cluster_id, struct error *err);
-/* Marks a backup as DELETED, removes its contents, and saves the row. */
-MUST_CHECK int estate_purge_backup(
-    struct estate *estate, struct backup_row *row, struct error *err);
 
 /* Builds the API's view of a backup, without its tags. */
 MUST_CHECK int estate_view_backup(struct estate *estate, const struct backup_row *row,

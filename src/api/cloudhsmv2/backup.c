@@ -37,8 +37,8 @@ static const struct api_help describe_backups_help = {
 	"or deleted, and before each HSM is replaced during a change of HSM type.\n\n"
 	"Backups are deleted at the end of their cluster's retention period. The exceptions are "
 	"each cluster's last backup, backups that are set to never expire, and copies from other "
-	"Regions. A deleted backup is shown only if you filter by its ID or by the DELETED "
-	"state.\n\n"
+	"Regions. An expired backup remains in the PENDING_DELETION state for seven days. After "
+	"that, it is shown only if you filter by its ID or by the DELETED state.\n\n"
 	"The command returns all pages of results, unless you request a single page with "
 	"--no-paginate, --max-results, or --next-token.",
     .examples = {{"Show a cluster's backups, starting with the newest",
@@ -188,7 +188,9 @@ static int delete_backup(
 static const struct api_help restore_backup_help = {
     .summary = "Recover a backup that is pending deletion",
     .description = "Returns a backup from the PENDING_DELETION state to the READY state. To create "
-		   "a cluster from a backup, use create-cluster with --source-backup-id instead.",
+		   "a cluster from a backup, use create-cluster with --source-backup-id instead."
+		   "\n\nBefore you recover an expired backup, increase its cluster's retention "
+		   "period with modify-cluster. Otherwise, the backup expires again immediately.",
     .examples = {{"Recover a backup that is pending deletion",
 	"cloudhsmv2 restore-backup --backup-id <BACKUP_ID>"}},
 };

@@ -205,32 +205,20 @@ int estate_backup_ready(struct estate *estate, const char *backup_id, struct err
 	return store_backup_put(estate->store, &row, err);
 }
 
-int estate_purge_backup(struct estate *estate, struct backup_row *row, struct error *err)
-{
-	int64_t partition = row->partition;
-	int rc = 0;
-
-	/* A pending deletion has shown its date already. */
-	if (row->state != BACKUP_PENDING_DELETION)
-		rc = store_stamp(estate->store, 0, &row->deleted, err);
-	row->state = BACKUP_DELETED;
-	row->partition = 0;
-	if (rc == 0)
-		rc = store_backup_put(estate->store, row, err);
-	if (rc == 0)
-		rc = drop_frozen(estate, partition, err);
-	if (rc == 0)
-		rc = store_task_drop(estate->store, row->backup_id, err);
-	return rc == 0 ? store_policy_remove(estate->store, row->backup_id, err) : rc;
-}
-
 int estate_backup_purged(struct estate *estate, const char *backup_id, struct error *err)
 {
 	struct backup_row row;
+	int64_t partition;
 	bool found = false;
 	int rc = store_backup_get(estate->store, backup_id, &row, &found, err);
 
 	if (rc != 0 || !found || row.state != BACKUP_PENDING_DELETION)
 		return rc;
-	return estate_purge_backup(estate, &row, err);
+	partition = row.partition;
+	row.state = BACKUP_DELETED;
+	row.partition = 0;
+	rc = store_backup_put(estate->store, &row, err);
+	if (rc == 0)
+		rc = drop_frozen(estate, partition, err);
+	return rc == 0 ? store_policy_remove(estate->store, backup_id, err) : rc;
 }

@@ -3,14 +3,11 @@
 
 #include "base/error.h"
 #include "base/region.h"
-#include "base/time.h"
+#include "estate/backup/retention.h"
 #include "store/account.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-/* How long a deleted backup can be restored. */
-#define PENDING (7 * USEC_PER_DAY)
 
 /* An ARN says whose the backup is, and where. */
 static int check_arn(struct estate *estate, const char *text, struct error *err)
@@ -109,13 +106,7 @@ static int delete_one(
 {
 	int rc = check_state(row, BACKUP_READY, "deleted", err);
 
-	if (rc != 0)
-		return rc;
-	row->state = BACKUP_PENDING_DELETION;
-	rc = store_stamp(estate->store, PENDING, &row->deleted, err);
-	if (rc == 0)
-		rc = store_task_put(estate->store, TASK_BACKUP_PURGED, row->backup_id, row->deleted, err);
-	return rc == 0 ? store_policy_remove(estate->store, row->backup_id, err) : rc;
+	return rc == 0 ? backup_schedule_deletion(estate->store, row, err) : rc;
 }
 
 int estate_delete_backup(

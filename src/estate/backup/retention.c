@@ -1,25 +1,59 @@
 /* Periodic backups, and how long backups are kept: all but the last, as the cluster's policy says.
  */
-#include "estate/private.h"
+#include "estate/backup/retention.h"
 
 #include "base/error.h"
+#include "estate/private.h"
 
 #include <stdint.h>
 #include <stdlib.h>
+#include <string.h>
+
+/* How long a deleted or expired backup can be restored. */
+#define PENDING (7 * USEC_PER_DAY)
 
 static int64_t kept_for(const struct cluster_row *cluster)
 {
 	return (int64_t)cluster->retention_days * BACKUP_PERIOD;
 }
 
+int backup_schedule_deletion(struct store *store, struct backup_row *row, struct error *err)
+{
+	int rc = store_stamp(store, PENDING, &row->deleted, err);
+
+	row->state = BACKUP_PENDING_DELETION;
+	if (rc == 0)
+		rc = store_task_put(store, TASK_BACKUP_PURGED, row->backup_id, row->deleted, err);
+	return rc == 0 ? store_policy_remove(store, row->backup_id, err) : rc;
+}
+
+bool backup_has_expired(const struct cluster_row *cluster, const struct backup_row *rows,
+    size_t count, size_t index)
+{
+	const struct backup_row *row = &rows[index];
+	const int64_t scheduled = row->deleted - PENDING;
+
+	if (row->state != BACKUP_PENDING_DELETION || row->copied != 0 || row->never_expires ||
+	    scheduled < row->created + kept_for(cluster))
+		return false;
+	/* A cluster's last backup doesn't expire, so a newer one must have existed at that time. */
+	for (const struct backup_row *newer = row + 1; newer < rows + count; newer++) {
+		if (strcmp(newer->cluster_id, row->cluster_id) == 0 && newer->copied == 0 &&
+		    newer->created <= scheduled &&
+		    (newer->deleted == 0 || newer->deleted >= row->deleted))
+			return true;
+	}
+	return false;
+}
+
 /*
- * When the next periodic backup is worth making. Where the clock has leapt, those that would have
- * expired since are left out.
+ * Returns the time of the next periodic backup. After the clock has jumped, skips the backups that
+ * would already have been permanently deleted.
  */
 static int64_t next_backup(const struct estate *estate, const struct cluster_row *cluster)
 {
 	int64_t next = store_monotonic_now(estate->store) + BACKUP_PERIOD;
-	int64_t earliest = estate->whole->settles_by - kept_for(cluster);
+	int64_t earliest = estate->whole->settles_by - kept_for(cluster) - PENDING;
 
 	if (next < earliest)
 		next += (earliest - next + BACKUP_PERIOD - 1) / BACKUP_PERIOD * BACKUP_PERIOD;
@@ -59,9 +93,17 @@ static const struct backup_row *last_of(const struct backup_row *rows, size_t co
 	return NULL;
 }
 
-/* Purges those whose time is over; *next is when that of another is, INT64_MAX when of none. */
-static int purge(struct estate *estate, const struct cluster_row *cluster, struct backup_row *rows,
-    size_t count, int64_t *next, struct error *err)
+/* An expired backup can be restored too (CloudHSM User Guide, manage-backup-retention). */
+static int expire(struct store *store, struct backup_row *row, struct error *err)
+{
+	const int rc = backup_schedule_deletion(store, row, err);
+
+	return rc == 0 ? store_backup_put(store, row, err) : rc;
+}
+
+/* Expires the backups that are due. Sets *next to the next expiry, or to INT64_MAX if none. */
+static int expire_due(struct estate *estate, const struct cluster_row *cluster,
+    struct backup_row *rows, size_t count, int64_t *next, struct error *err)
 {
 	const struct backup_row *last = last_of(rows, count);
 	int64_t now = store_monotonic_now(estate->store);
@@ -74,7 +116,7 @@ static int purge(struct estate *estate, const struct cluster_row *cluster, struc
 		if (is_left_alone(&rows[i]) || &rows[i] == last)
 			continue;
 		if (until <= now)
-			rc = estate_purge_backup(estate, &rows[i], err);
+			rc = expire(estate->store, &rows[i], err);
 		else if (until < *next)
 			*next = until;
 	}
@@ -94,7 +136,7 @@ int estate_cluster_expiry(struct estate *estate, const char *cluster_id, struct 
 		return rc;
 	rc = store_backup_list_of(estate->store, cluster_id, &rows, &count, err);
 	if (rc == 0)
-		rc = purge(estate, &cluster, rows, count, &next, err);
+		rc = expire_due(estate, &cluster, rows, count, &next, err);
 	if (rc == 0 && next != INT64_MAX)
 		rc = store_task_put(estate->store, TASK_CLUSTER_EXPIRY, cluster_id, next, err);
 	free(rows);

@@ -30,7 +30,10 @@ static int list_kms_keys(
 	return 0;
 }
 
-/* Appends one line for each resource that exists and can expire. */
+/*
+ * Appends one line for each resource that exists and can expire. Text after a tab is compared, but
+ * isn't reported.
+ */
 static int list_expirable(struct store *store, struct bytes *lines, struct error *err)
 {
 	struct kms_region_row *regions = NULL;
@@ -47,7 +50,8 @@ static int list_expirable(struct store *store, struct bytes *lines, struct error
 		rc = store_backup_list(store, &backups, &n_backups, err);
 	for (size_t i = 0; rc == 0 && i < n_backups; i++) {
 		if (backups[i].state != BACKUP_DELETED)
-			bytes_append_format(lines, "Backup %s\n", backups[i].backup_id);
+			bytes_append_format(lines, "Backup %s\t%s\n", backups[i].backup_id,
+			    backups[i].state == BACKUP_PENDING_DELETION ? "pending" : "kept");
 	}
 	store_end_read(store);
 	free(regions);
@@ -70,7 +74,7 @@ int snapshot_list_expired(struct estate *estate, struct bytes *lines, struct err
 	rest = (char *)before.data;
 	for (const char *line = strsep(&rest, "\n"); rc == 0 && line; line = strsep(&rest, "\n")) {
 		if (line[0] != '\0' && !strstr(bytes_text(&after), line))
-			bytes_append_format(lines, "%s\n", line);
+			bytes_append_format(lines, "%.*s\n", (int)strcspn(line, "\t"), line);
 	}
 	bytes_done(&before);
 	bytes_done(&after);

@@ -410,9 +410,8 @@ static void note_source_backup(struct saved_inventory *saved, const struct json 
 			continue;
 		if (strcmp(state, backup_state_name(BACKUP_READY)) == 0)
 			clone->evidence->source_backup = read_backup(saved, clone, object);
-		else if (strcmp(state, backup_state_name(BACKUP_PENDING_DELETION)) == 0 &&
-			 clone->evidence->deleted_backup.backup_id[0] == '\0')
-			clone->evidence->deleted_backup = read_backup(saved, clone, object);
+		else if (strcmp(state, backup_state_name(BACKUP_PENDING_DELETION)) == 0)
+			clone->evidence->deleted_source = read_backup(saved, clone, object);
 	}
 }
 

@@ -23,6 +23,7 @@ struct reader_evidence {
 	struct listed_backup deleted_backup;
 	/* The READY backup that the cluster was restored from. Its own cluster may be absent. */
 	struct listed_backup source_backup;
+	struct listed_backup deleted_source; /* The source backup, if it is pending deletion. */
 	bool has_unfinished_backup;
 	bool has_type, has_mode, has_network_type, has_hsms, has_users, has_anchors;
 	/* True if the saved list of users or of trust anchors is truncated. */

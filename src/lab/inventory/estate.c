@@ -214,9 +214,8 @@ static int read_source_backup(struct inventory *inventory, struct error *err)
 		     : 0;
 
 	*listed = (struct listed_backup){.created = 0};
-	if (rc == 0 && found && source.state == BACKUP_PENDING_DELETION &&
-	    inventory->backups.deleted.backup_id[0] == '\0')
-		inventory->backups.deleted = describe_backup(inventory, &source);
+	if (rc == 0 && found && source.state == BACKUP_PENDING_DELETION)
+		inventory->backups.deleted_source = describe_backup(inventory, &source);
 	if (rc != 0 || !found || source.state != BACKUP_READY)
 		return rc;
 	*listed = describe_backup(inventory, &source);

@@ -158,12 +158,10 @@ struct inventory_backups {
 	 * backup in any other Region.
 	 */
 	struct listed_backup own, copy;
-	/*
-	 * The newest deleted backup in the cluster's Region that can still be restored. It can be
-	 * the backup that the cluster was restored from.
-	 */
+	/* The newest deleted backup in the cluster's Region that can still be restored. */
 	struct listed_backup deleted;
 	struct listed_backup source; /* The READY backup that the cluster was restored from. */
+	struct listed_backup deleted_source; /* The source backup, if it is pending deletion. */
 	/* When the backup in 'source' expires, or 0 if it never expires or the time is unknown. */
 	int64_t source_expires;
 	bool is_source_expiry_unknown;

@@ -807,10 +807,23 @@ class Rules(Case):
         expiring = self.finds("no-backup", "warning", standby, says="expires on")
         self.assertEqual([each["message"] for each in self.of("no-backup", standby, inventory())],
                          [expiring["message"]])
-        self.localhsm(f"cloudhsmv2 modify-backup-attributes --backup-id {source} --never-expires")
         self.localhsm(f"cloudhsmv2 delete-backup --backup-id {source}")
-        self.assertIn(source, self.of("no-backup", standby, inventory(alone))[0]["command"])
-        self.repair(self.finds("no-backup", "critical", standby, says="restore-backup"))
+        self.assertIn("restore-backup", self.of("no-backup", standby, inventory(alone))[0]["message"])
+
+    def test_no_backup_after_the_source_backup_expires(self):
+        self.on("single")
+        backup = self.backups()[0]
+        source, = self.localhsm("cloudhsmv2 describe-clusters").answer["Clusters"]
+        zone, subnet = min(source["SubnetMapping"].items())
+        clone = self.localhsm(f"cloudhsmv2 create-cluster --hsm-type {source['HsmType']} --mode {source['Mode']} "
+                              f"--subnet-ids {subnet} --source-backup-id {backup}").answer["Cluster"]["ClusterId"]
+        self.localhsm("clock advance --by 91d")
+        self.finds("no-backup", "critical", says=f"{backup}, is scheduled for deletion")
+        self.localhsm(f"cloudhsmv2 modify-cluster --cluster-id {self.cluster} "
+                      "--backup-retention-policy Type=DAYS,Value=120")
+        self.localhsm(f"cloudhsmv2 restore-backup --backup-id {backup}")
+        self.localhsm(f"cloudhsmv2 create-hsm --cluster-id {clone} --availability-zone {zone}")
+        self.quiet("no-backup")
 
     def test_backup_age(self):
         self.on("hsm2m")

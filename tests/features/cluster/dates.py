@@ -89,6 +89,7 @@ class DatesTest(lab.LabTest):
         self.ask(f"kms schedule-key-deletion --key-id {key}")
         self.ask("snapshot save fixture")
         self.assertRegex(summary("false", 100), f"(?s)Expired: KMS key {key}.*Expired: Backup {backup}")
+        self.assertIn(f"Expired: Backup {backup}.", summary("false", 91))
         self.assertEqual("", summary("true", 100))
         self.assertEqual("", summary("false", 1))
         self.ask(f"cloudhsmv2 modify-backup-attributes --backup-id {backup} --never-expires")

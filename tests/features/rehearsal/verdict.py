@@ -380,11 +380,26 @@ class Clones(Rehearsal):
         self.assertEqual((way["way"], way["keys-in-backups"], way.get("deadline")), ("backup", 3, None))
         self.assertSays(f"create a cluster from the backup {way['backup-id']}, which is kept until you delete it")
 
-        for backup in self.aws("describe-backups", "--filters", f"clusterIds={self.source}")["Backups"]:
-            self.aws("delete-backup", "--backup-id", backup["BackupId"])
+        # The last backup doesn't expire, so it can be restored even after its retention period.
+        self.estate.lab_command("clock", "advance", "--by", "91d")
+        self.aws("delete-backup", "--backup-id", way["backup-id"])
         self.assertIn("deadline", self.report()["rollback"][0])
         self.estate.lab_command("clock", "advance", "--by", "8d")
         self.assertEqual(self.report()["rollback"][0]["way"], "none")
+
+    def test_expired_backup_must_be_restored_before_a_rollback(self):
+        self.use("hsm2m")
+        self.generate("a")
+        self.begin()
+        self.estate.up("destination", "--clone-of", self.source)
+        self.delete(self.source, "a")
+        self.estate.lab_command("clock", "advance", "--by", "91d")
+        backup = self.report()["rollback"][0]["backup-id"]
+        self.assertSays(f"recover the backup {backup} with restore-backup", "first increase the cluster's backup")
+        self.aws("modify-cluster", "--cluster-id", self.source, "--backup-retention-policy", "Type=DAYS,Value=120")
+        self.aws("restore-backup", "--backup-id", backup)
+        self.assertSays(f"create a cluster from the backup {backup} before it expires")
+        self.estate.up("recovered", "--source-backup-id", backup)
 
     def test_key_created_after_the_backup_is_not_migrated(self):
         self.use("hsm2m")

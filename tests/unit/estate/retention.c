@@ -12,13 +12,6 @@ static struct hsm_view make_cluster(void)
 	return make_active(&request);
 }
 
-static size_t count_backups(const char *cluster_id)
-{
-	char ignored[RESOURCE_ID_MAX + 1];
-
-	return list_backups(cluster_id, ignored);
-}
-
 /* Of one cluster, the oldest first. */
 static struct backup_view *backups_of(const char *cluster_id, size_t *count)
 {
@@ -30,6 +23,32 @@ static struct backup_view *backups_of(const char *cluster_id, size_t *count)
 	succeed(estate_describe_backups(estate, &request, &views, count, &token, &err));
 	free(token);
 	return views;
+}
+
+static size_t count_in_state(const char *cluster_id, enum backup_state state)
+{
+	size_t count = 0, matches = 0;
+	struct backup_view *views = backups_of(cluster_id, &count);
+
+	for (size_t i = 0; i < count; i++)
+		matches += views[i].state == state;
+	backup_views_free(views, count);
+	return matches;
+}
+
+static size_t count_backups(const char *cluster_id)
+{
+	return count_in_state(cluster_id, BACKUP_READY);
+}
+
+static void set_retention(const char *cluster_id, const char *days)
+{
+	const struct modify_cluster_request request = {
+	    .cluster_id = cluster_id, .retention_type = "DAYS", .retention_value = days};
+	struct cluster_view view;
+
+	succeed(estate_modify_cluster(estate, &request, &view, &err));
+	cluster_view_done(&view);
 }
 
 static enum backup_state state_of_backup(const char *backup_id)
@@ -101,8 +120,9 @@ START_TEST(a_leap_of_centuries_takes_no_time_and_leaves_what_is_kept)
 	struct hsm_view hsm = make_cluster();
 
 	succeed(estate_clock_set(estate, ESTATE_CLOCK_MAX - DAY, &err));
-	ck_assert_uint_le(count_backups(hsm.cluster_id), 50);
-	ck_assert_uint_ge(count_backups(hsm.cluster_id), 50);
+	/* The first page has the 50 oldest backups. */
+	ck_assert_uint_eq(count_in_state(hsm.cluster_id, BACKUP_PENDING_DELETION), 7);
+	ck_assert_uint_eq(count_backups(hsm.cluster_id), 43);
 }
 END_TEST
 
@@ -130,6 +150,8 @@ START_TEST(the_last_backup_stays_and_so_does_one_that_never_expires)
 	succeed(estate_modify_backup_attributes(estate, kept, false, &view, &err));
 	backup_view_done(&view);
 	ck_assert_uint_eq(count_backups(hsm.cluster_id), 1);
+	ck_assert_int_eq(state_of_backup(kept), BACKUP_PENDING_DELETION);
+	machine.now += 7 * DAY;
 	ck_assert_int_eq(state_of_backup(kept), BACKUP_DELETED);
 	refuse(estate_modify_backup_attributes(estate, kept, true, &view, &err), ERR_API_NOT_FOUND,
 	    kept);
@@ -168,6 +190,36 @@ START_TEST(a_deleted_backup_can_be_restored_for_a_week)
 	refuse(estate_restore_backup(estate, id, &view, &err), ERR_API_NOT_FOUND, id);
 	refuse(estate_delete_backup(estate, "backup", &view, &err), ERR_API_INVALID_REQUEST,
 	    "'backupId'");
+}
+END_TEST
+
+START_TEST(an_expired_backup_can_be_restored_for_a_week)
+{
+	const struct hsm_view hsm = make_cluster();
+	struct create_cluster_request request = request_of("hsm2m.medium", "FIPS");
+	char id[RESOURCE_ID_MAX + 1], clone[RESOURCE_ID_MAX + 1];
+	struct backup_view view;
+
+	add_user(hsm.eni_ip, "alice");
+	machine.now += DAY;
+	list_backups(hsm.cluster_id, id);
+	set_retention(hsm.cluster_id, "7");
+	machine.now += 14 * DAY - SECOND;
+	/* With the same retention period, the backup expires again, but isn't lost. */
+	succeed(estate_restore_backup(estate, id, &view, &err));
+	backup_view_done(&view);
+	ck_assert_int_eq(state_of_backup(id), BACKUP_PENDING_DELETION);
+	set_retention(hsm.cluster_id, "30");
+	succeed(estate_restore_backup(estate, id, &view, &err));
+	backup_view_done(&view);
+	machine.now += 16 * DAY;
+	request.source_backup_id = id;
+	create_cluster(&request, clone);
+	ck_assert(has_user(create_hsm(clone, "us-east-1a").eni_ip, "alice"));
+	machine.now += 7 * DAY;
+	ck_assert_int_eq(state_of_backup(id), BACKUP_PENDING_DELETION);
+	machine.now += SECOND;
+	ck_assert_int_eq(state_of_backup(id), BACKUP_DELETED);
 }
 END_TEST
 
@@ -254,10 +306,10 @@ START_TEST(a_clock_that_is_set_back_keeps_no_backup_longer)
 	machine.now += 3 * DAY;
 	ck_assert_uint_eq(count_backups(hsm.cluster_id), 7);
 	views = backups_of(hsm.cluster_id, &count);
-	/* The first four were made before the clock was set back, and keep their dates. */
+	/* All but three were made before the clock was set back, and keep their dates. */
 	for (size_t i = 0; i < count; i++)
 		ck_assert_int_eq(views[i].created,
-		    machine.now - (i < 4 ? 0 : 100 * DAY) - (int64_t)(count - 1 - i) * DAY);
+		    machine.now - (i < count - 3 ? 0 : 100 * DAY) - (int64_t)(count - 1 - i) * DAY);
 	backup_views_free(views, count);
 }
 END_TEST
@@ -308,6 +360,7 @@ int main(void)
 	tcase_add_test(tests, a_leap_of_centuries_takes_no_time_and_leaves_what_is_kept);
 	tcase_add_test(tests, the_last_backup_stays_and_so_does_one_that_never_expires);
 	tcase_add_test(tests, a_deleted_backup_can_be_restored_for_a_week);
+	tcase_add_test(tests, an_expired_backup_can_be_restored_for_a_week);
 	tcase_add_test(tests, a_backup_goes_to_another_region_and_a_clone_comes_of_it);
 	tcase_add_test(tests, backups_take_their_time_where_there_is_lag);
 	tcase_add_test(tests, a_clock_that_is_set_back_keeps_no_backup_longer);

@@ -85,6 +85,13 @@ static void examine_without_hsms(struct checker *checker)
 		say(checker, " The backup that the cluster was created from expires on %s.",
 		    day_of(backups->source_expires, date));
 		advise(checker, "Add an HSM before the backup expires.");
+	} else if (exists(&backups->deleted_source)) {
+		say(checker, " The cluster's source backup, %s, is scheduled for deletion.",
+		    backups->deleted_source.backup_id);
+		advise(checker, "Cancel the deletion with restore-backup, and then add an HSM. If "
+				"the backup has expired, first increase the backup retention "
+				"period of the cluster that it was taken from, which is possible "
+				"only while that cluster exists.");
 	} else if (exists(&backups->copy)) {
 		advise(checker,
 		    "Create a new cluster from backup %s, which was created on %s and is stored in "

@@ -5,6 +5,7 @@
 #include "lab/drill/state/private.h"
 
 #include "base/pool.h"
+#include "estate/backup/retention.h"
 #include "kms/kms.h"
 #include "lab/key.h"
 #include "partition/merged/merged.h"
@@ -311,20 +312,32 @@ static int add_cluster(struct state_reader *r, const struct cluster_row *row)
 	return rc;
 }
 
+static bool has_expired(
+    const struct state_reader *r, const struct backup_row *rows, size_t count, size_t index)
+{
+	for (size_t i = 0; i < r->n_clusters; i++) {
+		if (strcmp(r->clusters[i].cluster_id, rows[index].cluster_id) == 0)
+			return backup_has_expired(&r->clusters[i], rows, count, index);
+	}
+	return false;
+}
+
 /*
  * Adds a backup to the state. We ignore the automatic creation and expiration of backups, because
  * both depend on how far the simulated clock has advanced.
  */
-static void add_backup(struct state_reader *r, const struct backup_row *row)
+static void add_backup(struct state_reader *r, const struct backup_row *row, bool is_expired)
 {
+	const bool is_pending = row->state == BACKUP_PENDING_DELETION;
 	char name[NAME_SIZE];
 
 	(void)snprintf(name, sizeof(name), "deleted %s", row->backup_id);
 	state_add_value(r, row->backup_id, NO_MATERIAL);
-	if (row->state == BACKUP_PENDING_DELETION)
+	if (is_pending)
 		state_add_value(r, name, NO_MATERIAL);
-	if (row->state == BACKUP_PENDING_DELETION ||
-	    (row->state == BACKUP_DELETED && state_existed_before(r, name)))
+	if (is_pending && !is_expired)
+		return;
+	if ((is_pending || row->state == BACKUP_DELETED) && state_existed_before(r, name))
 		return;
 	if (state_existed_before(r, row->backup_id))
 		/* A backup that existed before the run is listed even if it has since expired. */
@@ -437,7 +450,7 @@ static int read_items(struct state_reader *r)
 	for (size_t i = 0; rc == 0 && i < r->n_clusters; i++)
 		rc = add_cluster_id(r, &r->clusters[i]);
 	for (size_t i = 0; i < n_backups; i++)
-		add_backup(r, &backups[i]);
+		add_backup(r, &backups[i], has_expired(r, backups, n_backups, i));
 	for (size_t i = 0; rc == 0 && i < r->n_clusters; i++)
 		rc = r->clusters[i].state == CLUSTER_DELETED ? 0 : add_cluster(r, &r->clusters[i]);
 	for (size_t i = 0; rc == 0 && i < n_regions; i++)

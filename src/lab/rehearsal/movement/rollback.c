@@ -2,6 +2,7 @@
  * Determines how long a migration can be rolled back, and which backups contain the deleted keys.
  */
 #include "base/error.h"
+#include "estate/backup/retention.h"
 #include "lab/rehearsal/movement/private.h"
 
 #include <stdlib.h>
@@ -41,13 +42,15 @@ static int backup_has_key(
 }
 
 /* The groups of backups, in the order in which the report prefers them. */
-enum backup_group { GROUP_OWN, GROUP_COPIES, GROUP_PENDING_DELETION };
+enum backup_group { GROUP_OWN, GROUP_COPIES, GROUP_DELETED, GROUP_EXPIRED };
 
-static enum backup_group group_of(const struct backup_row *backup)
+static enum backup_group group_of(
+    const struct cluster_row *cluster, const struct backup_row *rows, size_t count, size_t index)
 {
-	if (backup->state == BACKUP_PENDING_DELETION)
-		return GROUP_PENDING_DELETION;
-	return backup->copied != 0 ? GROUP_COPIES : GROUP_OWN;
+	if (rows[index].state == BACKUP_PENDING_DELETION)
+		return backup_has_expired(cluster, rows, count, index) ? GROUP_EXPIRED
+								       : GROUP_DELETED;
+	return rows[index].copied != 0 ? GROUP_COPIES : GROUP_OWN;
 }
 
 /* A search for the keys that were deleted from cluster 'site' in the backups of cluster 'owner'. */
@@ -149,16 +152,19 @@ static int search_group(const struct search *search, struct error *err)
 	size_t count = 0;
 	int rc = 0;
 
+	/* An expired backup needs a longer retention period, which a deleted cluster can't get. */
+	if (search->group == GROUP_EXPIRED && sites[search->owner].is_deleted)
+		return 0;
 	if (rollback->n_in_backups < rollback->n_gone)
 		rc = store_cluster_get(store, sites[search->owner].id, &cluster, &found, err);
 	if (rc != 0 || !found)
 		return rc;
 	rc = store_backup_list_with_copies(store, cluster.cluster_id, &rows, &count, err);
-	while (rc == 0 && count > 0 && rollback->n_in_backups < rollback->n_gone) {
-		const struct backup_row *backup = &rows[--count];
+	for (size_t i = count; rc == 0 && i-- > 0 && rollback->n_in_backups < rollback->n_gone;) {
+		const struct backup_row *backup = &rows[i];
 
 		if (backup->partition == 0 || backup->partition == searched ||
-		    group_of(backup) != search->group)
+		    group_of(&cluster, rows, count, i) != search->group)
 			continue;
 		rc = search_backup(
 		    search, backup, backup_expiration(&cluster, backup, is_final), err);
@@ -177,7 +183,7 @@ static int search_backups(struct survey *survey, size_t site, struct error *err)
 	const size_t n_sites = survey->movement->n_sites;
 	int rc = 0;
 
-	for (enum backup_group group = GROUP_OWN; group <= GROUP_PENDING_DELETION; group++) {
+	for (enum backup_group group = GROUP_OWN; group <= GROUP_EXPIRED; group++) {
 		for (size_t i = 0; rc == 0 && i < n_sites; i++)
 			rc = search_group(
 			    &(struct search){survey, site, (site + i) % n_sites, group}, err);

@@ -16,7 +16,8 @@ void rehearsal_say_backup_state(
 	if (backup->is_pending_deletion)
 		page_say(page,
 		    " The backup is pending deletion, so you must first recover it with "
-		    "restore-backup before %s.",
+		    "restore-backup before %s. If the backup has expired, increase its cluster's "
+		    "backup retention period beforehand.",
 		    rehearsal_format_time(backup->until, deadline));
 }
 

@@ -489,7 +489,10 @@ END_TEST
 START_TEST(expired_backups_are_ignored)
 {
 	run_again();
-	machine.now += 100 * USEC_PER_DAY;
+	machine.now += 91 * USEC_PER_DAY;
+	succeed(estate_settle(estate, &err));
+	expect("");
+	machine.now += 9 * USEC_PER_DAY;
 	succeed(estate_settle(estate, &err));
 	expect("");
 }
