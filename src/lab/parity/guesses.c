@@ -299,17 +299,6 @@ static void write_line(
 	bytes_done(&line);
 }
 
-/* Returns the number of steps that 'scopes' names for the guess, at all levels of the probe. */
-static size_t count_named_steps(const struct guess *guess)
-{
-	size_t count = 0;
-
-	while (
-	    guess->id >= 0 && count < ARRAY_LENGTH(scopes->steps) && scopes[guess->id].steps[count])
-		count++;
-	return count;
-}
-
 /*
  * Writes whether the real cluster confirmed or refuted one guess. Writes nothing if no step tests
  * the guess.
@@ -318,7 +307,7 @@ static void write_guess(
     struct json_writer *out, const struct parity_comparison *comparison, const struct guess *guess)
 {
 	enum guess_result result = UNTESTED;
-	size_t i = 0, n_steps = 0;
+	size_t i = 0;
 
 	while (i < comparison->n_steps && !depends_on_guess(&comparison->steps[i], guess))
 		i++;
@@ -335,13 +324,10 @@ static void write_guess(
 		if (!depends_on_guess(step, guess))
 			continue;
 		json_write_text(out, NULL, step->name);
-		n_steps++;
 		if (judge(step, guess) > result)
 			result = judge(step, guess);
 	}
 	json_write_end(out);
-	if (result == CONFIRMED && n_steps < count_named_steps(guess))
-		result = OPEN;
 	json_write_text(out, "result", results[result]);
 	if (guess->id < 0)
 		write_line(out, comparison, guess->error);

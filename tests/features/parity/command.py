@@ -98,8 +98,7 @@ class ParityTest(LabTest):
         self.recording.header["simulated"] = False
         self.recording.refuse("hsm-info", "Rejected")
         del self.recording.steps["session"]
-        # LIST_ORDER also has a step at level 2, which this recording doesn't include.
-        self.assertLessEqual({"HSM2M_MODEL", "SESSION_PROMPTS", "LIST_ORDER"},
+        self.assertLessEqual({"HSM2M_MODEL", "SESSION_PROMPTS"},
                              set(guesses(parity(self.estate, self.recording).data, "open")))
 
     def test_admin_mfa_quorum_and_lock_state_are_not_compared(self):
