@@ -395,7 +395,7 @@ class Clones(Rehearsal):
         self.delete(self.source, "a")
         self.estate.lab_command("clock", "advance", "--by", "91d")
         backup = self.report()["rollback"][0]["backup-id"]
-        self.assertSays(f"recover the backup {backup} with restore-backup", "first increase the cluster's backup")
+        self.assertSays(f"the backup {backup}. The backup is pending deletion", "increase its cluster's backup")
         self.aws("modify-cluster", "--cluster-id", self.source, "--backup-retention-policy", "Type=DAYS,Value=120")
         self.aws("restore-backup", "--backup-id", backup)
         self.assertSays(f"create a cluster from the backup {backup} before it expires")
