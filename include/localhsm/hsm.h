@@ -21,6 +21,12 @@ struct bytes;
 MUST_CHECK int hsm_connect(struct client *client, const char *address, const char *ca_file,
     struct connection **connection, struct error *err);
 void hsm_disconnect(struct connection *connection); /* Accepts NULL. */
+/*
+ * Call these functions around a command that sends the same change to several HSMs. All of the HSMs
+ * then log the change with the same time, which shows that none of them missed it.
+ */
+void hsm_begin_command(struct client *client);
+void hsm_end_command(struct client *client);
 
 /*
  * The following functions query one HSM. If the connection has several HSMs, they query the first

@@ -176,7 +176,10 @@ static int read_identity(
 	return rc;
 }
 
-/* The client's own certificate, looked at anew each time: configure-cli may have changed it. */
+/*
+ * Reads the certificate for new handshakes. Open connections don't need the files, so if the files
+ * have become unusable, the client keeps the last certificate until it has lost every HSM.
+ */
 static int load_identity(struct connection *connection, struct error *err)
 {
 	const struct config *config = connection->client->config;
@@ -191,7 +194,10 @@ static int load_identity(struct connection *connection, struct error *err)
 		rc = read_identity(certificate, key, &chain, err);
 	if (rc) {
 		bytes_done(&chain);
-		return rc;
+		if (!connection->n_links)
+			return rc;
+		error_clear(err);
+		return 0;
 	}
 	if (connection->client_certificate || chain.data)
 		connection->seen = (struct store_mark){.is_filled = false};
@@ -481,10 +487,7 @@ int client_connect(
 		connection_advise(connection, err);
 		return rc;
 	}
-	if (connection->role != ROLE_NONE)
-		rc = connection_login_joined(connection, err);
-	if (!rc && connection->role != ROLE_NONE && !connection_first_login(connection))
-		connection_forget_login(connection);
+	rc = connection_login_joined(connection, err);
 	connection_release_room(connection);
 	if (!rc)
 		*out = connection;

@@ -213,6 +213,7 @@ static int read_in_trial(struct connection *connection, struct trial_change read
 		return error_raise(err, ERR_THROTTLED);
 	if (read.is_operation) {
 		connection_suffer_outage(connection);
+		connection_close_abandoned(connection);
 		connection->missed_hsm = true;
 	}
 	return error_raise(err, ERR_HSM_DISCONNECTED);

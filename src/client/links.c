@@ -6,8 +6,10 @@
 
 void connection_links_free(struct hsm_link *links, size_t count)
 {
-	for (size_t i = 0; i < count; i++)
+	for (size_t i = 0; i < count; i++) {
 		partition_session_done(&links[i].session);
+		free(links[i].certificate);
+	}
 	free(links);
 }
 
@@ -74,58 +76,81 @@ static int open_link(struct store *store, const struct topology_cluster *cluster
 	return rc;
 }
 
-/*
- * Whether the connection that there is to the HSM goes on: one without a certificate as long as the
- * HSM takes such, whatever certificate the client has by now; one with it as long as that counts,
- * or has only expired and is not needed.
- */
-static bool goes_on(const struct hsm_link *before, const struct hsm_link *link)
+/* Moves the state of a connection that stays open to its new link. */
+static void take_over(struct hsm_link *link, struct hsm_link *before)
 {
-	return before->session.mtls ? link->session.mtls || link->outlived
-				    : link->partition.row.mtls_level == MTLS_NONE;
-}
+	const bool mtls = link->session.mtls;
 
-/* What is known of an HSM stays while its connection does, and while it knows the login. */
-static int take_over_session(
-    struct connection *connection, struct hsm_link *link, struct error *err)
-{
-	struct hsm_link *before = find_link(connection, &link->hsm);
-
-	if (!before || !goes_on(before, link))
-		return 0;
 	link->session = before->session;
+	link->session.mtls = mtls;
+	link->certificate = before->certificate;
 	link->login_tried = before->login_tried;
 	link->wants_factor = before->wants_factor;
+	link->lacks_self = before->lacks_self;
 	memset(&before->session, 0, sizeof(before->session));
-	if (link->outlived)
-		link->session.mtls = false;
-	return partition_session_check(&link->partition, &link->session, err);
+	before->certificate = NULL;
 }
 
-/* An HSM that does not take the client's certificate, or none, is out of reach. */
-static int admit(
-    struct connection *connection, struct hsm_link *link, bool *admitted, struct error *err)
+/* Sets link->session.mtls if the HSM can verify the certificate chain now. */
+static int verify_chain(struct hsm_link *link, const char *chain, struct error *err)
+{
+	struct error reason = ERROR_INIT;
+	int rc = partition_admit(&link->partition, chain, &link->session.mtls, &reason);
+
+	if (!rc || rc == ERR_CERTIFICATE_INVALID)
+		return 0;
+	*err = reason;
+	return rc;
+}
+
+/*
+ * Sets *is_open if the client has a connection to the HSM, and the HSM keeps it. That depends on
+ * the certificate of the handshake. If that certificate has expired, an HSM that enforces mutual
+ * TLS drops the connection, unless the client has renewed the certificate.
+ */
+static int check_open(
+    struct connection *connection, struct hsm_link *link, bool *is_open, struct error *err)
 {
 	const struct hsm_link *before = find_link(connection, &link->hsm);
-	struct error reason = ERROR_INIT;
-	int rc = partition_admit(
-	    &link->partition, connection->client_certificate, &link->session.mtls, &reason);
+	int rc;
 
-	if (rc == ERR_CERTIFICATE_INVALID && before && before->session.mtls &&
-	    partition_admits_still(
-		&link->partition, connection->client_certificate, &link->outlived, err) != 0)
-		return (int)err->code;
-	*admitted = !rc || (before && goes_on(before, link));
+	*is_open = false;
+	if (!before)
+		return 0;
+	rc = partition_allows_connection(&link->partition, before->session.anchor, is_open, err);
+	if (rc || !*is_open || !before->certificate)
+		return rc;
+	rc = verify_chain(link, before->certificate, err);
+	if (!rc && !link->session.mtls)
+		rc = verify_chain(link, connection->client_certificate, err);
+	*is_open = link->session.mtls || link->partition.row.mtls_level == MTLS_NONE;
+	return rc;
+}
+
+/* Opens a new connection. An HSM that rejects the handshake counts as unreachable. */
+static int handshake(
+    struct connection *connection, struct hsm_link *link, bool *admitted, struct error *err)
+{
+	struct error reason = ERROR_INIT;
+	int rc = partition_handshake(
+	    &link->partition, connection->client_certificate, &link->session, &reason);
+
+	*admitted = !rc;
 	if (rc == ERR_CERTIFICATE_INVALID) {
-		if (!*admitted)
-			ports_log(connection->client->ports, LOG_LEVEL_ERROR, "client::connection",
-			    "%s at %s refused the connection: %s", link->hsm.hsm_id, link->hsm.ip,
-			    reason.text);
+		ports_log(connection->client->ports, LOG_LEVEL_ERROR, "client::connection",
+		    "%s at %s refused the connection: %s", link->hsm.hsm_id, link->hsm.ip,
+		    reason.text);
 		return 0;
 	}
-	if (rc)
+	if (rc) {
 		*err = reason;
-	return rc;
+		return rc;
+	}
+	link->session.is_single = connection->single.address != NULL;
+	if (!link->session.mtls)
+		return 0;
+	link->certificate = strdup(connection->client_certificate);
+	return link->certificate ? 0 : error_raise(err, ERR_MEMORY);
 }
 
 static bool was_away(const struct connection *connection, const struct topology_hsm *hsm)
@@ -148,7 +173,6 @@ static int login_survives(struct connection *connection, const struct topology_c
     const struct hsm_link *links, size_t count, bool *survives, struct error *err)
 {
 	bool has_new_hsm = false, had_outage = false;
-	int64_t newest = 0;
 	int rc;
 
 	*survives = false;
@@ -166,12 +190,8 @@ static int login_survives(struct connection *connection, const struct topology_c
 		*survives = connection_restores_login(connection);
 		return 0;
 	}
-	for (size_t i = 0; i < connection->n_links; i++) {
-		if (connection->links[i].hsm.partition > newest)
-			newest = connection->links[i].hsm.partition;
-	}
-	rc = topology_had_outage(
-	    connection->client->store, connection->cluster_id, newest, &had_outage, err);
+	rc = topology_had_outage(connection->client->store, connection->cluster_id,
+	    connection->newest_partition, &had_outage, err);
 	*survives = !had_outage || connection_restores_login(connection);
 	return rc;
 }
@@ -213,6 +233,7 @@ int connection_adopt_links(
 {
 	struct hsm_link *links = calloc(cluster->n_hsms ? cluster->n_hsms : 1, sizeof(*links));
 	size_t count = 0;
+	uint32_t still_open = 0;
 	bool survives = false;
 	int rc = 0;
 
@@ -226,7 +247,10 @@ int connection_adopt_links(
 		rc = open_link(
 		    connection->client->store, cluster, &cluster->hsms[i], &links[count], err);
 		if (!rc)
-			rc = admit(connection, &links[count], &admitted, err);
+			rc = check_open(connection, &links[count], &admitted, err);
+		still_open |= admitted ? LINK_BIT(count) : 0;
+		if (!rc && !admitted)
+			rc = handshake(connection, &links[count], &admitted, err);
 		count += admitted;
 	}
 	if (!rc)
@@ -234,20 +258,28 @@ int connection_adopt_links(
 	if (!rc)
 		rc = note_absent(connection, cluster, links, count, err);
 	if (rc) {
-		free(links);
+		connection_links_free(links, count);
 		return rc;
 	}
 	log_changes(connection, links, count);
 	for (size_t i = 0; i < connection->n_links; i++)
 		partition_expect_session(
 		    &connection->links[i].partition, &connection->links[i].session);
-	for (size_t i = 0; !rc && i < count; i++)
-		rc = take_over_session(connection, &links[i], err);
+	for (size_t i = 0; i < count; i++) {
+		if (still_open & LINK_BIT(i))
+			take_over(&links[i], find_link(connection, &links[i].hsm));
+		if (!rc)
+			rc = partition_session_check(&links[i].partition, &links[i].session, err);
+	}
 	connection_links_free(connection->links, connection->n_links);
 	connection->links = links;
 	connection->n_links = count;
 	connection->n_hsms = cluster->n_hsms;
 	connection->n_outages = cluster->n_outages;
+	for (size_t i = 0; i < cluster->n_hsms; i++) {
+		if (cluster->hsms[i].partition > connection->newest_partition)
+			connection->newest_partition = cluster->hsms[i].partition;
+	}
 	connection->logs_only_changes = store_logs_only_changes(connection->client->store);
 	/* A login lives on its HSMs: when the last one that knew it is gone, so is the login. */
 	if (!rc && connection->role != ROLE_NONE && !survives &&

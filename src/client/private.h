@@ -44,11 +44,8 @@ struct hsm_link {
 	/* True if this HSM doesn't have the user that the last request tried to change. */
 	bool lacks_user;
 	bool refused; /* True if this HSM rejected the last request. */
-	/*
-	 * True if the client certificate expired after the connection was made. The connection
-	 * stays open because this HSM doesn't require a client certificate.
-	 */
-	bool outlived;
+	/* The certificate chain that the HSM verified in the handshake, or NULL. */
+	char *certificate;
 };
 
 /* The reasons why a login or a change can fail to reach an HSM. */
@@ -75,7 +72,7 @@ struct connection {
 	enum cluster_mode mode;
 	/* The cluster certificate that was last verified, or NULL before the first verification. */
 	char *verified_certificate;
-	/* The client's certificate chain in PEM format, or NULL if none is configured. */
+	/* The PEM certificate chain for new handshakes, or NULL if none is configured. */
 	char *client_certificate;
 	struct hsm_link *links; /* The reachable HSMs. */
 	size_t n_links;
@@ -83,6 +80,8 @@ struct connection {
 	struct absent_hsm *absent; /* The HSMs that are unreachable or still joining. */
 	size_t n_absent;
 	uint64_t n_outages; /* The cluster's number of outages at the last refresh. */
+	/* The partition of the newest active HSM that the client has seen, reachable or not. */
+	int64_t newest_partition;
 	/* The keys that a library has used, and that passed the key availability check then. */
 	struct hash_table used_keys;
 	/*
@@ -111,6 +110,8 @@ struct connection {
 	struct secret password;
 	/* True if the login used MFA. The client then can't log in to new HSMs automatically. */
 	bool second_factor;
+	/* The user of a login that has ended, but that some HSMs might still record, or "". */
+	char abandoned_user[USERNAME_MAX + 1];
 	/*
 	 * True if the current request has already been delayed to simulate a slow HSM. Reset by
 	 * client_connect().
@@ -143,7 +144,9 @@ struct client {
 	struct connection *connections; /* One connection for each configured cluster. */
 	size_t n_connections;
 	enum client_library library;
-	const char *anchor; /* The CA certificate from client_trust(), or NULL. */
+	const char *anchor;   /* The CA certificate from client_trust(), or NULL. */
+	bool is_in_command;   /* See hsm_begin_command(). */
+	int64_t command_time; /* The time of that command's first change, or 0. */
 };
 
 /* client.c */
@@ -229,8 +232,8 @@ struct hsm_link *connection_first_login(struct connection *connection);
 
 /*
  * Begins a read transaction, and refreshes the connection's list of HSMs. The refresh is needed
- * because HSMs and logins can disappear while a command waits for input. It invalidates all
- * pointers into connection->links.
+ * because HSMs can come and go while a command waits for input. It logs in to new HSMs, and
+ * invalidates all pointers into connection->links.
  *
  * On failure, no transaction is open. Returns ERR_HSM_DISCONNECTED if no HSM is reachable.
  */
@@ -254,8 +257,9 @@ enum remedy {
 	REMEDY_AGAIN,
 	REMEDY_APPROVE_AGAIN, /* Repeat the command with a new quorum token. */
 	REMEDY_KEYS_FOLLOW,
-	REMEDY_REPLACE, /* The affected HSMs must be replaced. */
-	REMEDY_LOGIN,   /* Use the advice for a login that didn't reach every HSM. */
+	REMEDY_OWN_PASSWORD, /* The affected HSMs won't accept the user's next login. */
+	REMEDY_REPLACE,      /* The affected HSMs must be replaced. */
+	REMEDY_LOGIN,        /* Use the advice for a login that didn't reach every HSM. */
 };
 
 /*
@@ -519,11 +523,15 @@ MUST_CHECK int client_verifier(struct client *client, const struct secret *passw
  * login, the client doesn't try that HSM again.
  */
 MUST_CHECK int connection_login_joined(struct connection *connection, struct error *err);
-/*
- * Clears the client's login state without logging out of the HSMs. The HSMs close the abandoned
- * sessions later, for example at the next login.
- */
+/* Returns true if connection_login_joined() has an HSM to log in to. */
+bool connection_has_joined(const struct connection *connection);
+/* Clears the client's login state without logging out of the HSMs. */
 void connection_forget_login(struct connection *connection);
+/*
+ * Ends a forgotten login on all of the cluster's HSMs, including unreachable ones. Does nothing if
+ * no login has been forgotten since the last call. Must be called outside a transaction.
+ */
+void connection_close_abandoned(struct connection *connection);
 /*
  * Returns true if the client logs in again by itself after an outage. Only the PKCS #11 library can
  * do so here, and only under the alternative of GUESS_PKCS11_LOGIN_AFTER_OUTAGE. The JCE provider
@@ -541,6 +549,13 @@ struct token_proofs;
 MUST_CHECK int connection_login(struct connection *connection, const char *username,
     enum user_role role, const struct secret *password, const struct token_proofs *proofs,
     struct error *err);
+/*
+ * Chooses the HSM that an MFA login asks first, searching from the link at index *first. An HSM
+ * with a wrong signature is preferred, so that the login fails. Otherwise, the choice is an HSM
+ * whose challenge was signed. Must be called inside a transaction.
+ */
+MUST_CHECK int mfa_choose_first(const struct connection *connection, const char *username,
+    const struct token_proofs *proofs, size_t *first, struct error *err);
 struct mfa_change;
 /*
  * These two functions work like quorum_register() and mfa_change(), but take the contents of the
@@ -576,6 +591,9 @@ MUST_CHECK int user_request_init(struct connection *connection, struct user_requ
  * user.
  */
 void user_view_of(const struct user_row *row, bool is_full, struct user_view *view);
+/* Returns the advice for a request that sets the password of the given user. */
+enum remedy connection_password_remedy(
+    const struct connection *connection, const struct user_request *request);
 /*
  * Updates the stored password if the logged-in user has changed their own. The client needs the new
  * password to log in to HSMs that join later.

@@ -116,19 +116,50 @@ static void advise_steps(
 	bytes_append_text(text, ".");
 }
 
+/*
+ * Appends the same advice that 'localhsm check' gives. Merely repeating the command would never
+ * reach an HSM that has the old password, and would lock the user out of that HSM.
+ */
+static void advise_own_password(const struct connection *connection, struct bytes *text)
+{
+	bytes_append_text(text,
+	    " An HSM that still has an old password counts each login with the new password "
+	    "as a failure, and locks the account after too many failures.");
+	if (connection->role == ROLE_ADMIN)
+		bytes_append_text(text,
+		    " Once every HSM is available, log in with each old password in turn and "
+		    "run the command. Finally, log in with the new password and run the "
+		    "command once more. Specify the same new password every time.");
+	else
+		bytes_append_text(text, " Once every HSM is available, log out, and ask an admin "
+					"to run the same command for you.");
+}
+
+static void advise_refused_login(
+    const struct connection *connection, enum remedy remedy, struct bytes *text)
+{
+	for (size_t i = 0; i < connection->n_links; i++) {
+		const struct hsm_link *link = &connection->links[i];
+
+		if (link->session.role != ROLE_NONE || link->wants_factor ||
+		    (remedy == REMEDY_OWN_PASSWORD && !link->lacks_self))
+			continue;
+		bytes_append_format(text, " Ask %s admin to repair user %s on %s with %s.",
+		    ADMIN_FOR(connection->role), connection->username, link->hsm.hsm_id,
+		    link->lacks_self
+			? "'user create' and the same password, unless the user is being deleted"
+			: "'user change-password'");
+	}
+	if (connection->role == ROLE_ADMIN && remedy != REMEDY_OWN_PASSWORD)
+		bytes_append_text(text,
+		    " If there is no other admin, follow the advice of 'localhsm check' instead.");
+}
+
 static void advise(
     const struct connection *connection, unsigned misses, enum remedy remedy, struct bytes *text)
 {
-	for (size_t i = 0; (misses & BIT(MISS_LOGIN)) && i < connection->n_links; i++) {
-		const struct hsm_link *link = &connection->links[i];
-
-		if (link->session.role == ROLE_NONE && !link->wants_factor)
-			bytes_append_format(text, " Ask %s admin to repair user %s on %s with %s.",
-			    ADMIN_FOR(connection->role), connection->username, link->hsm.hsm_id,
-			    link->lacks_self ? "'user create' and the same password, unless the "
-					       "user is being deleted"
-					     : "'user change-password'");
-	}
+	if (misses & BIT(MISS_LOGIN))
+		advise_refused_login(connection, remedy, text);
 	if (misses & BIT(MISS_USER))
 		bytes_append_text(text, " Run 'user create' to add the missing user.");
 	if (remedy == REMEDY_REPLACE)
@@ -141,6 +172,8 @@ static void advise(
 	else if (remedy == REMEDY_KEYS_FOLLOW)
 		bytes_append_text(text, " Token keys are copied to those HSMs automatically within "
 					"a few minutes, if the keys' users exist on them.");
+	else if (remedy == REMEDY_OWN_PASSWORD)
+		advise_own_password(connection, text);
 	else
 		advise_steps(connection, misses, remedy, text);
 }
@@ -200,6 +233,18 @@ static void forget_warning(struct connection *connection)
 	connection->last_warning = NULL;
 }
 
+/* Returns true if an HSM that might have the logged-in user didn't apply the last change. */
+static bool may_keep_password(const struct connection *connection)
+{
+	for (size_t i = 0; i < connection->n_links; i++) {
+		const struct hsm_link *link = &connection->links[i];
+
+		if (link->refused || (link->session.role == ROLE_NONE && !link->lacks_self))
+			return true;
+	}
+	return connection->n_absent > 0;
+}
+
 void connection_report_change(struct connection *connection, const struct fan_out *fan_out)
 {
 	struct report report = {.hsms = BYTES_INIT};
@@ -207,6 +252,8 @@ void connection_report_change(struct connection *connection, const struct fan_ou
 
 	if (remedy == REMEDY_BY_DURABILITY)
 		remedy = fan_out->durability == STORE_NO_FLUSH ? REMEDY_NONE : REMEDY_AGAIN;
+	if (remedy == REMEDY_OWN_PASSWORD && !may_keep_password(connection))
+		remedy = REMEDY_AGAIN;
 	if (remedy == REMEDY_AGAIN && (fan_out->approvals[0] || fan_out->approvals[1]))
 		remedy = REMEDY_APPROVE_AGAIN;
 	if (fan_out->only || remedy == REMEDY_NONE)

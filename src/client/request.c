@@ -8,7 +8,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-static int begin_read(struct connection *connection, bool is_cached, struct error *err)
+static int open_read(struct connection *connection, bool is_cached, struct error *err)
 {
 	struct store *store = connection->client->store;
 	/* With a certificate each refresh reads the cluster, which takes a snapshot. */
@@ -20,6 +20,21 @@ static int begin_read(struct connection *connection, bool is_cached, struct erro
 	rc = connection_refresh(connection, err);
 	if (rc)
 		store_end_read(store);
+	return rc;
+}
+
+static int begin_read(struct connection *connection, bool is_cached, struct error *err)
+{
+	int rc = open_read(connection, is_cached, err);
+
+	if (!rc && connection_has_joined(connection)) {
+		store_end_read(connection->client->store);
+		rc = connection_login_joined(connection, err);
+		if (!rc)
+			rc = open_read(connection, is_cached, err);
+	}
+	if (rc == ERR_HSM_DISCONNECTED)
+		connection_close_abandoned(connection);
 	return rc;
 }
 
@@ -47,20 +62,26 @@ void connection_end_read(struct connection *connection)
 {
 	store_end_read(connection->client->store);
 	write_refusals(connection);
+	connection_close_abandoned(connection);
 	connection_answered(connection);
 }
 
 /* Returns an error only when the transaction cannot go on; what the HSM said is in *answer. */
-static int ask(struct store *store, struct hsm_link *link, const struct fan_out *fan_out,
+static int ask(struct client *client, struct hsm_link *link, const struct fan_out *fan_out,
     int *answer, struct error *refusal, struct error *err)
 {
+	struct store *store = client->store;
 	/* The refusal of a single HSM undoes the whole transaction. */
 	bool needs_part = !fan_out->only || link->hsm.loses_writes;
 	int rc = needs_part ? store_part_begin(store, err) : 0;
 
 	if (rc)
 		return rc;
+	if (client->is_in_command && !client->command_time)
+		client->command_time = store_now(store);
+	link->session.request_time = client->command_time;
 	*answer = fan_out->each(link, fan_out->context, refusal);
+	link->session.request_time = 0;
 	/* A failure of ours is no refusal of the HSM: nothing more can be asked of anybody. */
 	if (*answer && error_is_fault((enum error_code) * answer)) {
 		*err = *refusal;
@@ -112,7 +133,7 @@ static int ask_faulted(struct connection *connection, struct fan_out *fan_out,
 		if (!link->refused || !link->hsm.faults.has[FAULT_REFUSES])
 			continue;
 		/* No HSM has accepted, so the caller undoes whatever this one does. */
-		rc = ask(connection->client->store, link, fan_out, &answer, &refusal, err);
+		rc = ask(connection->client, link, fan_out, &answer, &refusal, err);
 		if (rc || answer != (int)others)
 			return rc;
 	}
@@ -145,7 +166,7 @@ static int ask_all(
 			faulted |= LINK_BIT(i);
 			continue;
 		}
-		rc = ask(connection->client->store, link, fan_out, &answer, &refusal, err);
+		rc = ask(connection->client, link, fan_out, &answer, &refusal, err);
 		if (rc)
 			return rc;
 		/* With keep_partial the caller's error names the HSM. */
@@ -274,6 +295,28 @@ static bool try_cached_read(struct connection *connection, struct fan_out *fan_o
 	return fan_out->committed;
 }
 
+/*
+ * Refreshes the list of HSMs at the start of a write transaction, and logs in to new HSMs. The
+ * transaction is committed before such a login, because its background tasks might have added them.
+ */
+static int refresh_for_write(
+    struct connection *connection, enum store_durability durability, struct error *err)
+{
+	struct store *store = connection->client->store;
+	int rc = connection_refresh(connection, err);
+
+	if (!rc && connection_has_joined(connection)) {
+		rc = store_commit(store, err);
+		if (!rc)
+			rc = connection_login_joined(connection, err);
+		if (!rc)
+			rc = store_begin(store, durability, err);
+		if (!rc)
+			rc = connection_refresh(connection, err);
+	}
+	return rc;
+}
+
 /* Sets committed. An error with it is the refusal of some HSMs. */
 static int try_fan_out(struct connection *connection, struct fan_out *fan_out, struct error *err)
 {
@@ -287,7 +330,7 @@ static int try_fan_out(struct connection *connection, struct fan_out *fan_out, s
 	fan_out->committed = false;
 	if (rc)
 		return rc;
-	rc = connection_refresh(connection, err);
+	rc = refresh_for_write(connection, fan_out->durability, err);
 	if (!rc && fan_out->before)
 		rc = fan_out->before(connection, fan_out, err);
 	if (!rc)
@@ -315,6 +358,7 @@ int connection_send(struct connection *connection, struct fan_out *fan_out, stru
 		rc = try_cached_read(connection, fan_out) ? 0 : try_fan_out(connection, fan_out, err);
 	} while (!fan_out->committed && connection_try_again(connection, rc, &waited, err));
 	write_refusals(connection);
+	connection_close_abandoned(connection);
 	if (fan_out->committed && fan_out->accepted)
 		connection_report_change(connection, fan_out);
 	if (fan_out->faulted)

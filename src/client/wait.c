@@ -107,11 +107,8 @@ static void join(struct connection *connection)
 {
 	struct error ignored = ERROR_INIT;
 
-	if (connection_begin_read(connection, &ignored) != 0)
-		return;
-	connection_end_read(connection);
-	if (connection->role != ROLE_NONE && connection_login_joined(connection, &ignored) != 0)
-		error_clear(&ignored);
+	if (connection_begin_read(connection, &ignored) == 0)
+		connection_end_read(connection);
 }
 
 bool connection_try_again(

@@ -44,6 +44,7 @@ sources = files(
   'hsm/fault.c',
   'hsm/health.c',
   'hsm/hsm.c',
+  'hsm/logins.c',
   'hsm/metrics.c',
   'hsm/state.c',
   'hsm/sync.c',

@@ -553,6 +553,15 @@ MUST_CHECK int estate_inherit(
  * being created isn't replaced. Must be called inside a write transaction.
  */
 MUST_CHECK int estate_hsm_tampered(struct estate *estate, const char *hsm_id, struct error *err);
+/*
+ * Logs the cluster's idle clients in to an HSM that has just become active or has returned. If no
+ * other HSM is reachable, ends their logins instead. Must be called inside a write transaction.
+ */
+MUST_CHECK int estate_connect_clients(
+    struct estate *estate, const char *cluster_id, const char *hsm_id, struct error *err);
+/* Ends the logins on an active HSM. Must be called inside a write transaction. */
+MUST_CHECK int estate_disconnect_clients(
+    struct estate *estate, const struct hsm_row *hsm, struct error *err);
 
 /*
  * Copies the cluster's users and keys into a new partition for a backup, and sets *copy to the new

@@ -11,7 +11,8 @@ static struct audit_row row_of(const struct partition *partition,
 {
 	struct audit_row row = {
 	    .partition = partition->row.id,
-	    .at = store_now(partition->store),
+	    .at = session && session->request_time ? session->request_time
+						   : store_now(partition->store),
 	    .opcode = (int)entry->opcode,
 	    .response = (int)entry->response,
 	    .session = session ? session->login : 0,

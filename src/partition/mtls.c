@@ -2,9 +2,11 @@
 #include "base/error.h"
 #include "base/guess.h"
 #include "base/leniency.h"
+#include "base/names.h"
 #include "base/time.h"
 #include "crypto/crypto.h"
 #include "partition/private.h"
+#include "partition/user/login-record.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -56,9 +58,15 @@ static int check_whole_chain(const char *chain, const char *anchor, struct error
 	return leniency_blame(LENIENCY_CLIENT_CHAIN, err);
 }
 
+/* Identifies a trust anchor on any HSM, which its reference doesn't do. The result is never 0. */
+static uint32_t hash_anchor(const struct anchor_row *anchor)
+{
+	return names_hash(anchor->certificate, strlen(anchor->certificate)) | 1;
+}
+
 /* One by one: two anchors of one name would stand in each other's way. */
 static int check_under_any(const char *chain, const struct anchor_row *anchors, size_t count,
-    const int64_t *now, struct error *err)
+    const int64_t *now, uint32_t *anchor, struct error *err)
 {
 	int rc = 0;
 
@@ -66,6 +74,7 @@ static int check_under_any(const char *chain, const struct anchor_row *anchors, 
 		rc = crypto_verify_client(chain, anchors[i].certificate, now, err);
 		if (!rc) {
 			error_clear(err);
+			*anchor = hash_anchor(&anchors[i]);
 			return check_whole_chain(chain, anchors[i].certificate, err);
 		}
 	}
@@ -75,15 +84,16 @@ static int check_under_any(const char *chain, const struct anchor_row *anchors, 
 }
 
 /* An HSM without anchors does not ask for a certificate, so that none is looked at. */
-int partition_admit(
-    const struct partition *partition, const char *chain, bool *mtls, struct error *err)
+int partition_handshake(const struct partition *partition, const char *chain,
+    struct partition_session *session, struct error *err)
 {
 	const int64_t now = seconds_now(partition);
 	struct anchor_row *anchors = NULL;
 	size_t count = 0;
 	int rc;
 
-	*mtls = false;
+	session->mtls = false;
+	session->anchor = 0;
 	if (!chain)
 		return partition->row.mtls_level == MTLS_CLUSTER
 			   ? error_raisef(err, ERR_CERTIFICATE_INVALID,
@@ -93,30 +103,39 @@ int partition_admit(
 	if (!rc && !count && !guess_holds(GUESS_MTLS_WITHOUT_ANCHOR))
 		rc = error_raisef(err, ERR_CERTIFICATE_INVALID, "the HSM has no trust anchor");
 	if (!rc && count)
-		rc = check_under_any(chain, anchors, count, &now, err);
+		rc = check_under_any(chain, anchors, count, &now, &session->anchor, err);
 	else if (!rc && partition->row.mtls_level == MTLS_CLUSTER)
 		rc = error_raisef(err, ERR_CERTIFICATE_INVALID,
 		    "the HSM requires a client certificate, but has no trust anchor to verify it "
 		    "with");
-	*mtls = !rc && count;
+	session->mtls = !rc && count;
 	anchor_rows_free(anchors, count);
 	return rc;
 }
 
-int partition_admits_still(
-    const struct partition *partition, const char *chain, bool *still, struct error *err)
+int partition_admit(
+    const struct partition *partition, const char *chain, bool *mtls, struct error *err)
 {
-	struct error reason = ERROR_INIT;
+	struct partition_session session = {.mtls = false};
+	int rc = partition_handshake(partition, chain, &session, err);
+
+	*mtls = session.mtls;
+	return rc;
+}
+
+int partition_allows_connection(
+    const struct partition *partition, uint32_t anchor, bool *is_allowed, struct error *err)
+{
 	struct anchor_row *anchors = NULL;
 	size_t count = 0;
-	int rc = 0;
+	int rc;
 
-	*still = false;
-	if (partition->row.mtls_level == MTLS_CLUSTER)
+	*is_allowed = !anchor && partition->row.mtls_level == MTLS_NONE;
+	if (!anchor)
 		return 0;
 	rc = store_anchor_list(partition->store, partition->row.id, &anchors, &count, err);
-	if (!rc && count)
-		*still = check_under_any(chain, anchors, count, NULL, &reason) == 0;
+	for (size_t i = 0; !rc && i < count; i++)
+		*is_allowed |= hash_anchor(&anchors[i]) == anchor;
 	anchor_rows_free(anchors, count);
 	return rc;
 }
@@ -239,7 +258,9 @@ int partition_anchor_deregister(struct partition *partition,
 		rc = find_reference(partition, reference, err);
 	if (!rc)
 		rc = store_anchor_remove(partition->store, partition->row.id, reference, err);
-	return rc ? rc : partition_finish(partition, session, &entry, approval, err);
+	if (!rc)
+		rc = partition_finish(partition, session, &entry, approval, err);
+	return rc ? rc : partition_end_dropped_logins(partition, err);
 }
 
 int partition_mtls_get_level(const struct partition *partition,
@@ -272,5 +293,7 @@ int partition_mtls_set_level(struct partition *partition, const struct partition
 		return rc;
 	partition->row.mtls_level = level;
 	rc = store_partition_update(partition->store, &partition->row, err);
-	return rc ? rc : partition_finish(partition, session, &entry, approval, err);
+	if (!rc)
+		rc = partition_finish(partition, session, &entry, approval, err);
+	return rc ? rc : partition_end_dropped_logins(partition, err);
 }

@@ -76,7 +76,15 @@ struct partition_session {
 	 */
 	bool is_asked;
 	unsigned char challenge[MFA_CHALLENGE_LEN];
-	bool mtls; /* True if the connection was made with a client certificate. */
+	/* True if the connection was made with a client certificate, which is still valid. */
+	bool mtls;
+	/* A hash of the trust anchor that verified the certificate in the handshake, or 0. */
+	uint32_t anchor;
+	bool is_single; /* True if the client connects to this HSM only, and not to its cluster. */
+	/* True if the HSMs have different password hashes, but the login matches all of them. */
+	bool matches_all_hsms;
+	/* The time to log for the current request, or 0 for the transaction's time. */
+	int64_t request_time;
 };
 /* Clears the login and wipes its session keys. The connection remains usable. */
 void partition_session_done(struct partition_session *session);
@@ -131,8 +139,9 @@ MUST_CHECK int partition_audit_restore(const struct partition *partition, struct
  * approval. Otherwise, a single admin could bypass the quorum by changing an HSM on which it was
  * never enabled. If there is no majority, the first HSM's version is used.
  *
- * A change to a user is dropped if it has no majority or if the HSM is full, and a user's keys are
- * dropped if a namesake is kept instead. If 'left_out' isn't NULL, it receives those users' names.
+ * A change to a user is dropped if it has no majority, if the HSM is full, or if it would leave too
+ * few admins for a quorum. A user's keys are dropped if a namesake is kept instead. If 'left_out'
+ * isn't NULL, it receives those users' names.
  */
 MUST_CHECK int partition_gather(const struct partition *members, size_t count,
     struct partition *into, struct bytes *left_out, struct error *err);
@@ -396,13 +405,15 @@ MUST_CHECK int partition_write_refusals(struct store *store, struct error *err);
  */
 MUST_CHECK int partition_admit(
     const struct partition *partition, const char *chain, bool *mtls, struct error *err);
+/* Works like partition_admit(), but sets the session's fields 'mtls' and 'anchor'. */
+MUST_CHECK int partition_handshake(const struct partition *partition, const char *chain,
+    struct partition_session *session, struct error *err);
 /*
- * Checks whether an open connection can continue after partition_admit() has rejected its client
- * certificate. Sets *still to true if the certificate's only problem is that it has expired, and
- * the HSM doesn't enforce mutual TLS.
+ * Checks whether the HSM allows a connection whose handshake set 'anchor'. That trust anchor must
+ * be registered. If 'anchor' is 0, the HSM must not enforce mutual TLS.
  */
-MUST_CHECK int partition_admits_still(
-    const struct partition *partition, const char *chain, bool *still, struct error *err);
+MUST_CHECK int partition_allows_connection(
+    const struct partition *partition, uint32_t anchor, bool *is_allowed, struct error *err);
 /* Lists the trust anchors. Free *anchors with anchor_rows_free(). */
 MUST_CHECK int partition_anchor_list(const struct partition *partition, struct anchor_row **anchors,
     size_t *count, struct error *err);
@@ -459,6 +470,9 @@ MUST_CHECK int partition_login_parameters(const struct partition *partition, con
 MUST_CHECK int partition_login(struct partition *partition, const char *name, enum user_role role,
     const struct password_verifier *offered, const struct bytes *signature,
     struct partition_session *session, struct error *err);
+/* Returns true if 'signature' is the user's answer to the session's unused MFA challenge. */
+bool partition_signature_holds(const struct user_row *user, const struct partition_session *session,
+    const struct bytes *signature);
 MUST_CHECK int partition_logout(
     struct partition *partition, struct partition_session *session, struct error *err);
 /*

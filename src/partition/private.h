@@ -138,9 +138,15 @@ MUST_CHECK int partition_finish(struct partition *partition,
  */
 MUST_CHECK int partition_is_logged_in(
     const struct partition *partition, const char *username, bool *is_logged_in, struct error *err);
+/* Compares a hashed password with the user's. A wrong password isn't counted as a failure. */
+MUST_CHECK int partition_is_password_of(const struct partition *partition,
+    const struct user_row *user, const struct password_verifier *offered, bool *is_right,
+    struct error *err);
 
 /* quorum/quorum.c */
 #define TOKENS_MAX 1024
+MUST_CHECK int partition_count_admins(
+    const struct partition *partition, unsigned *count, struct error *err);
 /* Whether the session may have a token for the service, and for that key if it is about one. */
 MUST_CHECK int partition_token_permit(const struct partition *partition,
     const struct partition_session *session, enum quorum_service service, uint64_t handle,

@@ -103,6 +103,8 @@ feature_tests = {
   'up/names': [],
   'up/officers': ['thorough'],
   'user/lockout': ['long'],
+  'user/login_walk': ['long'],
+  'user/logins': ['long'],
   'verify/command': ['thorough'],
   'verify/verdicts': ['long'],
 }

@@ -9,6 +9,7 @@ release_records=$builds/release
 
 # These tests use $LOCALHSM_TEST_SEED to choose random operations.
 random_tests='applications/walk unit/estate/walk features/key/random_walk features/compare/walk features/compare/quoting
+	features/user/login_walk
 	features/quorum/single_admin_walk features/strict/walk features/migration/runbook_walk features/migration/copies
 	features/check/walk robust/interrupted_commands table/misplaced_passwords applications/pkcs11-logs
 	applications/kills unit/client/copy-walk'

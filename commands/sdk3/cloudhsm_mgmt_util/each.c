@@ -167,6 +167,7 @@ int cmu_for_each_server_to(struct cmu_call *call, const char *path, struct error
 	enum decision decision = NEXT_SERVER;
 	int rc = 0;
 
+	hsm_begin_command(call->app->base.host.client);
 	for (size_t i = 0; rc == 0 && decision != STOP && i < call->app->n_servers; i++) {
 		call->server = &call->app->servers[i];
 		if (cmu_is_target(call->app, call->server))
@@ -174,6 +175,7 @@ int cmu_for_each_server_to(struct cmu_call *call, const char *path, struct error
 		if (rc == 0 && (!path || bytes_failed(&call->out)))
 			rc = cmu_print_output(call->reply, &call->out, err);
 	}
+	hsm_end_command(call->app->base.host.client);
 	if (rc == 0 && path && call->succeeded > 0)
 		rc = file_write(
 		    path, call->out.data, call->out.len, 0666 | FILE_ALLOW_IN_PLACE, NULL, err);

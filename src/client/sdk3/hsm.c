@@ -69,6 +69,17 @@ void hsm_disconnect(struct connection *connection)
 	free(connection);
 }
 
+void hsm_begin_command(struct client *client)
+{
+	client->is_in_command = true;
+}
+
+void hsm_end_command(struct client *client)
+{
+	client->is_in_command = false;
+	client->command_time = 0;
+}
+
 bool connection_is_same(const struct connection *a, const struct connection *b)
 {
 	if (a->single.address && b->single.address)

@@ -9,6 +9,9 @@
 #include "base/stray.h"
 #include "client/quorum/token-file.h"
 #include "crypto/crypto.h"
+#include "localhsm/hsm-rules.h"
+#include "partition/user/login-record.h"
+#include "partition/user/password.h"
 #include "store/rows/estate.h"
 
 #include <stdlib.h>
@@ -48,7 +51,6 @@ int client_verifier(struct client *client, const struct secret *password,
 struct offer {
 	int64_t partition;
 	struct password_verifier verifier;
-	const struct bytes *signature; /* of what the HSM asked; NULL: none */
 };
 
 struct attempt {
@@ -60,6 +62,7 @@ struct attempt {
 	struct offer *offers;
 	size_t count;
 	uint32_t start; /* the HSM that is asked first, by chance */
+	bool matches_all_hsms; /* See struct partition_session. */
 };
 
 static void attempt_done(struct attempt *attempt)
@@ -80,6 +83,12 @@ static const struct offer *offer_for(const struct attempt *attempt, const struct
 	return NULL;
 }
 
+/* Returns the signature of the HSM's MFA challenge, or NULL. */
+static const struct bytes *signature_for(const struct attempt *attempt, const struct hsm_link *link)
+{
+	return token_proof_for(attempt->proofs, link->session.challenge);
+}
+
 static int read_parameters(
     struct connection *connection, struct attempt *attempt, struct error *err)
 {
@@ -95,8 +104,6 @@ static int read_parameters(
 		    &connection->links[i].partition, attempt->typed_name, attempt->username, err);
 	for (size_t i = 0; !rc && i < connection->n_links; i++) {
 		attempt->offers[i].partition = connection->links[i].hsm.partition;
-		attempt->offers[i].signature =
-		    token_proof_for(attempt->proofs, connection->links[i].session.challenge);
 		rc = partition_login_parameters(&connection->links[i].partition, attempt->username,
 		    attempt->role, &attempt->offers[i].verifier, err);
 	}
@@ -121,6 +128,50 @@ static int hash_password(const struct attempt *attempt, size_t index, struct err
 	return crypto_password_verifier(attempt->password, own->salt, own->cost, own->hash, err);
 }
 
+/* Reads the user from every HSM, including absent ones, and keeps one row for each password hash. */
+static int read_distinct_users(const struct connection *connection, const char *username,
+    struct user_row users[CLUSTER_HSMS_MAX], size_t *count, struct error *err)
+{
+	struct store *store = connection->client->store;
+	struct hsm_row *hsms = NULL;
+	size_t n_hsms = 0;
+	int rc = store_begin_read(store, err);
+
+	if (rc)
+		return rc;
+	rc = store_hsm_list(store, connection->cluster_id, &hsms, &n_hsms, err);
+	for (size_t i = 0; !rc && i < n_hsms && *count < CLUSTER_HSMS_MAX; i++) {
+		bool is_new = false;
+
+		rc = store_user_get(store, hsms[i].partition, username, &users[*count], &is_new, err);
+		for (size_t j = 0; !rc && is_new && j < *count; j++)
+			is_new = !partition_same_password(&users[j], &users[*count]);
+		*count += is_new;
+	}
+	store_end_read(store);
+	free(hsms);
+	return rc;
+}
+
+/*
+ * An absent HSM can have the same password with another salt. The process that extends the login
+ * when that HSM returns doesn't have the password, so only the client can find that out.
+ */
+static int compare_absent(
+    const struct connection *connection, struct attempt *attempt, struct error *err)
+{
+	struct user_row users[CLUSTER_HSMS_MAX];
+	size_t count = 0;
+	int rc = read_distinct_users(connection, attempt->username, users, &count, err);
+
+	attempt->matches_all_hsms = count > 1;
+	for (size_t i = 0; !rc && attempt->matches_all_hsms && i < count; i++)
+		rc = partition_inspect_password(&connection->links->partition, &users[i],
+		    attempt->password, &attempt->matches_all_hsms, err);
+	secret_wipe(users, sizeof(users));
+	return rc;
+}
+
 /* All that is slow, before the transaction. */
 static int attempt_prepare(
     struct connection *connection, struct attempt *attempt, struct error *err)
@@ -135,6 +186,8 @@ static int attempt_prepare(
 	store_login_warm_up(connection->client->store);
 	for (size_t i = 0; !rc && i < attempt->count; i++)
 		rc = hash_password(attempt, i, err);
+	if (!rc && connection->n_absent)
+		rc = compare_absent(connection, attempt, err);
 	if (!rc)
 		rc = ports_random(
 		    connection->client->ports, &attempt->start, sizeof(attempt->start), err);
@@ -155,8 +208,10 @@ static int login_link(struct hsm_link *link, const struct attempt *attempt, int 
 
 	if (rc)
 		return rc;
+	link->session.matches_all_hsms = attempt->matches_all_hsms;
 	*answer = offer ? partition_login(&link->partition, attempt->username, attempt->role,
-			      &offer->verifier, offer->signature, &link->session, refusal)
+			      &offer->verifier, signature_for(attempt, link), &link->session,
+			      refusal)
 			: error_raise(refusal, ERR_LOGIN_STALE);
 	if (*answer && error_is_fault((enum error_code) * answer)) {
 		*err = *refusal;
@@ -183,14 +238,23 @@ static int login_links(
     struct connection *connection, const struct attempt *attempt, struct error *err)
 {
 	struct error refusal = ERROR_INIT;
+	size_t first = attempt->start % connection->n_links;
 	bool accepted = false, locked = false;
 
+	if (attempt->proofs &&
+	    mfa_choose_first(connection, attempt->username, attempt->proofs, &first, err) != 0)
+		return (int)err->code;
 	for (size_t i = 0; i < connection->n_links; i++) {
-		size_t n = (attempt->start + i) % connection->n_links;
+		struct hsm_link *link = &connection->links[(first + i) % connection->n_links];
 		struct error said = ERROR_INIT;
-		int answer = 0;
-		int rc = login_link(&connection->links[n], attempt, &answer, &said, err);
+		int answer = 0, rc;
 
+		/* An HSM that appeared during the signing sent no challenge, and could only refuse. */
+		if (accepted && attempt->proofs && !signature_for(attempt, link)) {
+			link->login_tried = link->wants_factor = true;
+			continue;
+		}
+		rc = login_link(link, attempt, &answer, &said, err);
 		if (rc)
 			return rc;
 		accepted = accepted || answer == 0;
@@ -229,16 +293,22 @@ static int attempt_make(
 {
 	struct store *store = connection->client->store;
 	struct error commit = ERROR_INIT;
+	uint32_t challenged = 0;
 	int rc = store_begin(store, STORE_NO_FLUSH, err);
 
 	if (rc)
 		return rc;
 	rc = connection_refresh(connection, err);
+	for (size_t i = 0; i < connection->n_links; i++)
+		challenged |= connection->links[i].session.is_asked ? LINK_BIT(i) : 0;
 	if (!rc)
 		rc = login_links(connection, attempt, err);
 	if (rc == ERR_LOGIN_STALE || (rc && error_is_fault((enum error_code)rc))) {
 		store_rollback(store);
 		forget_sessions(connection);
+		/* An attempt that was rolled back hasn't used the MFA challenges. */
+		for (size_t i = 0; i < connection->n_links; i++)
+			connection->links[i].session.is_asked = challenged & LINK_BIT(i);
 		return rc;
 	}
 	if (store_commit(store, &commit) != 0) {
@@ -309,6 +379,7 @@ int connection_login(struct connection *connection, const char *username, enum u
 	rc = connection_trial_login(connection, name, err);
 	if (rc != 0)
 		return rc;
+	connection_close_abandoned(connection);
 	rc = login(connection, &attempt, err);
 	connection_wait_for_slow(connection);
 	if (!rc && secret_copy(&connection->password, password))
@@ -345,6 +416,10 @@ static int log_in_there(
 
 	if (rc || !found)
 		return rc;
+	rc = partition_claim_login(&link->partition, attempt->username, attempt->role,
+	    &attempt->offers->verifier, &link->session, err);
+	if (rc || link->session.role != ROLE_NONE)
+		return rc;
 	return login_link(link, attempt, &answer, &refusal, err);
 }
 
@@ -379,26 +454,49 @@ static int login_joined(struct connection *connection, struct hsm_link *link, st
 	return rc;
 }
 
+static bool needs_login(const struct hsm_link *link)
+{
+	return link->session.role == ROLE_NONE && !link->login_tried;
+}
+
+bool connection_has_joined(const struct connection *connection)
+{
+	for (size_t i = 0; connection->role != ROLE_NONE && i < connection->n_links; i++) {
+		if (needs_login(&connection->links[i]))
+			return true;
+	}
+	return false;
+}
+
 int connection_login_joined(struct connection *connection, struct error *err)
 {
 	bool refused = false;
 	int rc = 0;
 
+	if (connection->role == ROLE_NONE)
+		return 0;
 	for (size_t i = 0; !rc && i < connection->n_links; i++) {
 		struct hsm_link *link = &connection->links[i];
 
-		if (link->session.role != ROLE_NONE || link->login_tried)
+		if (!needs_login(link))
 			continue;
 		rc = login_joined(connection, link, err);
 		refused = refused || link->login_tried;
 	}
 	if (!rc && refused)
 		connection_report_login(connection);
+	if (!rc && !connection_first_login(connection)) {
+		connection_forget_login(connection);
+		connection_close_abandoned(connection);
+	}
 	return rc;
 }
 
 void connection_forget_login(struct connection *connection)
 {
+	/* The process can have other connections to single HSMs, whose logins must remain. */
+	if (connection->role != ROLE_NONE && !connection->single.address)
+		memcpy(connection->abandoned_user, connection->username, USERNAME_MAX + 1);
 	forget_sessions(connection);
 	crypto_close_keys();
 	secret_done(&connection->password);
@@ -408,6 +506,41 @@ void connection_forget_login(struct connection *connection)
 	/* What was not there ends, too. */
 	free(connection->warning);
 	connection->warning = NULL;
+}
+
+static int end_abandoned(const struct connection *connection, struct error *err)
+{
+	struct store *store = connection->client->store;
+	struct hsm_row *hsms = NULL;
+	size_t count = 0;
+	int rc = store_hsm_list(store, connection->cluster_id, &hsms, &count, err);
+
+	for (size_t i = 0; !rc && i < count; i++) {
+		struct partition partition;
+
+		if (!hsms[i].partition)
+			continue;
+		rc = partition_open(store, hsms[i].partition, &partition, err);
+		if (!rc)
+			rc = partition_end_own_logins(&partition, connection->abandoned_user, err);
+	}
+	free(hsms);
+	return rc;
+}
+
+void connection_close_abandoned(struct connection *connection)
+{
+	struct store *store = connection->client->store;
+	struct error failure = ERROR_INIT;
+
+	if (!*connection->abandoned_user)
+		return;
+	if (store_begin(store, STORE_NO_FLUSH, &failure) != 0 ||
+	    store_end(store, end_abandoned(connection, &failure), &failure) != 0)
+		ports_log(connection->client->ports, LOG_LEVEL_ERROR, "client::session",
+		    "Cannot remove the ended login of user %s from the HSMs: %s",
+		    connection->abandoned_user, failure.text);
+	*connection->abandoned_user = '\0';
 }
 
 bool connection_restores_login(const struct connection *connection)
@@ -429,6 +562,7 @@ void connection_suffer_outage(struct connection *connection)
 int client_logout(struct connection *connection, struct error *err)
 {
 	struct store *store = connection->client->store;
+	bool reaches_all;
 	int rc;
 
 	if (connection->role == ROLE_NONE)
@@ -438,6 +572,8 @@ int client_logout(struct connection *connection, struct error *err)
 		return rc;
 	/* HSMs may have gone by now, and their logins with them. */
 	rc = connection_refresh(connection, err);
+	reaches_all = connection->role != ROLE_NONE && !connection->n_absent &&
+		      !connection_has_joined(connection);
 	if (!rc)
 		rc = log_out_links(connection, err);
 	if (rc)
@@ -446,5 +582,9 @@ int client_logout(struct connection *connection, struct error *err)
 		rc = store_commit(store, err);
 	connection_wait_for_slow(connection);
 	connection_forget_login(connection);
+	if (!rc && reaches_all)
+		*connection->abandoned_user = '\0';
+	if (!rc || rc == ERR_HSM_DISCONNECTED)
+		connection_close_abandoned(connection);
 	return rc;
 }

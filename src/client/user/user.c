@@ -182,12 +182,22 @@ int user_request_init(struct connection *connection, struct user_request *reques
 	return rc;
 }
 
+static bool is_self(const struct connection *connection, const char *username, enum user_role role)
+{
+	return connection->role == role && strcmp(connection->username, username) == 0;
+}
+
+enum remedy connection_password_remedy(
+    const struct connection *connection, const struct user_request *request)
+{
+	return is_self(connection, request->name, request->role) ? REMEDY_OWN_PASSWORD
+								 : REMEDY_AGAIN;
+}
+
 int connection_adopt_password(struct connection *connection, const char *username,
     enum user_role role, const struct secret *password, struct error *err)
 {
-	bool is_self = connection->role == role && strcmp(connection->username, username) == 0;
-
-	return is_self && secret_copy(&connection->password, password)
+	return is_self(connection, username, role) && secret_copy(&connection->password, password)
 		   ? error_raise(err, ERR_MEMORY)
 		   : 0;
 }
@@ -293,7 +303,7 @@ int user_change_password(struct connection *connection, const char *username, en
     const struct secret *password, const struct user_password_change *change, struct error *err)
 {
 	static const struct user_password_change nothing = {false, false, NULL};
-	const struct fan_out fan_out = {.kind = "user-change-password",
+	struct fan_out fan_out = {.kind = "user-change-password",
 	    .each = change_password_each, .absent = ERR_USER_UNKNOWN, .changes_user = true};
 	struct user_request request;
 	int rc = user_request_init(connection, &request, username, role, password, err);
@@ -302,6 +312,7 @@ int user_change_password(struct connection *connection, const char *username, en
 		return rc;
 	request.change = change ? change : &nothing;
 	request.approval = request.change->approval;
+	fan_out.remedy = connection_password_remedy(connection, &request);
 	rc = ask_each_hsm(connection, &request, fan_out, err);
 	return rc ? rc : connection_adopt_password(connection, request.name, role, password, err);
 }

@@ -69,8 +69,8 @@ static int check_users(struct estate *estate, const struct cluster_row *cluster,
 	if (rc == 0 && names.len > 0)
 		rc = error_raisef(err, ERR_API_INVALID_REQUEST,
 		    "The HSMs of cluster '%s' have inconsistent users. A migration would lose "
-		    "changes to these users: %.199s. First, run 'user create' for each missing "
-		    "user, or 'user change-password' if the passwords differ.",
+		    "changes to these users: %.199s. Run 'localhsm check', and make the repairs "
+		    "that it lists first.",
 		    cluster->cluster_id, bytes_text(&names));
 	bytes_done(&names);
 	return rc;

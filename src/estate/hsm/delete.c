@@ -69,6 +69,8 @@ static int begin_removal(
 	if (rc == 0 && estate_is_settled(cluster) && hsm->state == HSM_ACTIVE)
 		rc = estate_take_backup(
 		    estate, cluster, hsm->partition, BACKUP_OF_CLUSTER, NULL, err);
+	if (rc == 0 && hsm->state == HSM_ACTIVE)
+		rc = estate_disconnect_clients(estate, hsm, err);
 	if (rc != 0)
 		return rc;
 	hsm->state = HSM_DELETE_IN_PROGRESS;

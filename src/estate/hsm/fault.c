@@ -151,6 +151,9 @@ static int clear(
 		if (rc == 0)
 			rc = store_fault_remove(
 			    estate->store, faults[i].hsm_id, fault_kind_name(faults[i].kind), err);
+		if (rc == 0 && faults[i].kind == FAULT_UNREACHABLE)
+			rc = estate_connect_clients(
+			    estate, faults[i].cluster_id, faults[i].hsm_id, err);
 		*cleared += rc == 0;
 	}
 	free(faults);

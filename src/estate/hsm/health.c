@@ -91,6 +91,8 @@ int estate_swap_hsm(struct estate *estate, struct cluster_row *cluster, const st
 	if (rc == 0)
 		rc = topology_record_arrival(estate->store, hsm.cluster_id, hsm.partition, err);
 	if (rc == 0)
+		rc = estate_connect_clients(estate, hsm.cluster_id, hsm.hsm_id, err);
+	if (rc == 0)
 		rc = store_task_drop(estate->store, old->hsm_id, err);
 	return rc == 0 ? partition_remove(estate->store, old->partition, err) : rc;
 }

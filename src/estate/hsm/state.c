@@ -164,6 +164,8 @@ int estate_hsm_active(struct estate *estate, const char *hsm_id, struct error *e
 			rc = topology_record_arrival(
 			    estate->store, hsm.cluster_id, hsm.partition, err);
 		if (rc == 0)
+			rc = estate_connect_clients(estate, hsm.cluster_id, hsm_id, err);
+		if (rc == 0)
 			rc = join(estate, &cluster, err);
 	}
 	cluster_row_done(&cluster);

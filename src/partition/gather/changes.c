@@ -3,6 +3,7 @@
 
 #include "base/array.h"
 #include "base/error.h"
+#include "partition/gather/generations.h"
 #include "partition/rules/policy.h"
 #include "partition/user/password.h"
 #include "store/rows/summary.h"
@@ -14,10 +15,6 @@
 static_assert(CLUSTER_HSMS_MAX < 32, "MEMBER_BIT() needs one bit for each HSM");
 
 #define CREATIONS (AUDIT_BIT(AUDIT_CREATE_USER) | AUDIT_BIT(AUDIT_CREATE_CO))
-/* A change to MFA needs no opcode here, because it also sets the password. */
-#define USER_CHANGES                                                                               \
-	(CREATIONS | AUDIT_BIT(AUDIT_DELETE_USER) | AUDIT_BIT(AUDIT_CHANGE_PSWD) |                 \
-	    AUDIT_BIT(AUDIT_REGISTER_PUBLIC_KEY))
 #define KEY_CHANGES                                                                                \
 	(AUDIT_BIT(AUDIT_MODIFY_OBJECT) | AUDIT_BIT(AUDIT_SHARE_OBJECT) |                          \
 	    AUDIT_BIT(AUDIT_TOMBSTONE_OBJECT))
@@ -58,7 +55,7 @@ static struct logged_change change_of(const struct change_log *log, const struct
 {
 	struct logged_change change = {.opcode = row->opcode, .number = row->number, .at = row->at};
 
-	if (is_among(row->opcode, USER_CHANGES))
+	if (is_among(row->opcode, LOGGED_USER_CHANGES))
 		memcpy(change.username, row->username, sizeof(change.username));
 	else if (is_among(row->opcode, KEY_CHANGES))
 		change.handle = row->secret_handle | row->public_handle;
@@ -73,26 +70,29 @@ static struct logged_change change_of(const struct change_log *log, const struct
 
 /*
  * Returns true if 'event' is another HSM's entry for the request 'change'. The entries of one
- * request have the same time. However, cloudhsm_mgmt_util sends a request to each HSM separately,
- * so adjacent entries also count as the creation of one user.
+ * request have the same time. Only the cloudhsm_mgmt_util of earlier releases logged separate
+ * times, so adjacent entries also count if they create the same user or set the same quorum value.
  */
 static bool belongs_to(const struct logged_change *event, const struct logged_change *change)
 {
 	return by_item(event, change) == 0 && event->opcode == change->opcode &&
 	       event->quorum == change->quorum && !(event->logged_by & change->logged_by) &&
 	       (event->at == change->at ||
-		   (is_among(event->opcode, CREATIONS) && event->number + 1 == change->number));
+		   (is_among(event->opcode, CREATIONS | AUDIT_BIT(AUDIT_SET_M_VALUE)) &&
+		       event->number + 1 == change->number));
 }
 
 /* Groups audit events, which are sorted newest first, into changes. */
-static void add_changes(struct change_log *log, const struct audit_row *rows, size_t n_rows)
+static void add_changes(struct change_log *log)
 {
 	uint32_t joined = MEMBER_BIT(log->count) - 1;
 	struct logged_change *last = NULL;
 
-	for (size_t i = 0; i < n_rows; i++) {
-		struct logged_change event = change_of(log, &rows[i]);
+	for (size_t i = 0; i < log->n_events; i++) {
+		struct logged_change event = change_of(log, &log->events[i]);
 
+		if (event.opcode == AUDIT_BACKUP_END)
+			continue;
 		if (event.opcode == AUDIT_RESTORE_END) {
 			if (joined & event.logged_by)
 				log->joined[__builtin_ctz(event.logged_by)] = event.number;
@@ -127,20 +127,26 @@ int change_log_read(struct change_log *log, struct error *err)
 	rc = store_hsm_by_partition(store, log->members->row.id, &hsm, &found, err);
 	if (rc == 0 && found)
 		rc = store_audit_changes(store, hsm.cluster_id,
-		    USER_CHANGES | KEY_CHANGES | POLICY_CHANGES | AUDIT_BIT(AUDIT_RESTORE_END),
+		    LOGGED_USER_CHANGES | KEY_CHANGES | POLICY_CHANGES |
+			AUDIT_BIT(AUDIT_BACKUP_END) | AUDIT_BIT(AUDIT_RESTORE_END),
 		    &rows, &n_rows, err);
 	if (rc != 0)
 		return rc;
 	log->changes = calloc(n_rows + 1, sizeof(*log->changes));
-	if (log->changes)
-		add_changes(log, rows, n_rows);
-	free(rows);
-	return log->changes ? 0 : error_raise(err, ERR_MEMORY);
+	if (!log->changes) {
+		free(rows);
+		return error_raise(err, ERR_MEMORY);
+	}
+	log->events = rows;
+	log->n_events = n_rows;
+	add_changes(log);
+	return 0;
 }
 
 void change_log_done(struct change_log *log)
 {
 	free(log->changes);
+	free(log->events);
 }
 
 /* Returns the changes to one item, newest first, and sets *count to their number. */
@@ -297,30 +303,19 @@ bool change_log_user_was_deleted(const struct change_log *log, const char *usern
 	return false;
 }
 
-/*
- * Returns the HSMs that have the same user as 'hsms'. All creations of a name between two of its
- * deletions create the same user, because creating a user again is how a missing user is repaired.
- */
-static uint32_t find_same_user(const struct change_log *log, const char *username, uint32_t hsms)
+/* Returns true if a user was created after a user with the same name had been deleted. */
+static bool was_reused(const struct change_log *log, const char *username)
 {
 	size_t count = 0;
 	const struct logged_change *changes = find_changes(log, username, 0, &count);
-	bool was_created = false, was_reused = false;
-	uint32_t same = hsms, created_on = 0, seen = 0;
+	bool was_created = false;
 
 	for (size_t i = 0; i < count; i++) {
-		if (changes[i].opcode == AUDIT_DELETE_USER) {
-			was_reused |= was_created;
-			created_on = 0;
-		} else if (is_among(changes[i].opcode, CREATIONS)) {
-			was_created = true;
-			created_on |= changes[i].logged_by & ~seen;
-			seen |= created_on;
-			if (created_on & hsms)
-				same |= created_on;
-		}
+		if (changes[i].opcode == AUDIT_DELETE_USER && was_created)
+			return true;
+		was_created |= is_among(changes[i].opcode, CREATIONS);
 	}
-	return was_reused ? same : UINT32_MAX;
+	return false;
 }
 
 int change_log_find_user(
@@ -342,9 +337,14 @@ int change_log_find_user(
 	}
 	if (rc == 0 && identical != holders)
 		rc = change_log_read(log, err);
+	if (rc == 0 && identical != holders && was_reused(log, user->name)) {
+		uint32_t same = identical;
+
+		rc = generations_add_same(log, user->name, &same, err);
+		holders &= same;
+	}
 	if (rc == 0)
-		*hsms = identical == holders ? holders
-					     : holders & find_same_user(log, user->name, identical);
+		*hsms = holders;
 	return rc;
 }
 

@@ -19,6 +19,11 @@
 #include "store/rows/audit.h"
 
 #define MEMBER_BIT(index) (UINT32_C(1) << (index))
+/* A change to MFA needs no opcode here, because it also sets the password. */
+#define LOGGED_USER_CHANGES                                                                        \
+	(AUDIT_BIT(AUDIT_CREATE_USER) | AUDIT_BIT(AUDIT_CREATE_CO) |                               \
+	    AUDIT_BIT(AUDIT_DELETE_USER) | AUDIT_BIT(AUDIT_CHANGE_PSWD) |                          \
+	    AUDIT_BIT(AUDIT_REGISTER_PUBLIC_KEY))
 #define MTLS_CHANGES                                                                               \
 	(AUDIT_BIT(AUDIT_CERT_REGISTER) | AUDIT_BIT(AUDIT_CERT_DEREGISTER) |                       \
 	    AUDIT_BIT(AUDIT_SET_POLICY))
@@ -34,6 +39,8 @@ struct change_log {
 	size_t count;
 	struct logged_change *changes; /* Sorted by user or key, and then newest first. */
 	size_t n_changes;
+	struct audit_row *events; /* Newest first, including those of deleted HSMs. */
+	size_t n_events;
 	uint32_t missed_deletion;         /* The HSMs that didn't log the deletion of some user. */
 	int64_t joined[CLUSTER_HSMS_MAX]; /* The number of the event with which each HSM joined. */
 };

@@ -45,13 +45,20 @@ static bool needs_quorum(const struct partition *partition, enum quorum_service 
 	return partition->row.quorum[service] >= QUORUM_MIN;
 }
 
+unsigned gathering_highest_value(const struct gathering *gathering, enum quorum_service service)
+{
+	unsigned highest = 0;
+
+	for (size_t i = 0; i < gathering->count; i++) {
+		if (gathering->members[i].row.quorum[service] > highest)
+			highest = gathering->members[i].row.quorum[service];
+	}
+	return highest;
+}
+
 bool gathering_needs_quorum(const struct gathering *gathering, enum quorum_service service)
 {
-	for (size_t i = 0; i < gathering->count; i++) {
-		if (needs_quorum(&gathering->members[i], service))
-			return true;
-	}
-	return false;
+	return gathering_highest_value(gathering, service) >= QUORUM_MIN;
 }
 
 size_t partition_choose_merge_base(const struct partition *members, size_t count)

@@ -47,6 +47,8 @@ struct gathering {
  */
 bool gathering_was_deleted(const struct audit_words *events, const char *username, uint64_t handle);
 
+/* Returns the highest quorum value that any of the HSMs has for the service. */
+unsigned gathering_highest_value(const struct gathering *gathering, enum quorum_service service);
 /* Returns true if any of the HSMs requires quorum approval for the service. */
 bool gathering_needs_quorum(const struct gathering *gathering, enum quorum_service service);
 
@@ -75,7 +77,10 @@ MUST_CHECK int gather_deleted_keys(
 /* Merges the keys. Call this function after gather_users(). */
 MUST_CHECK int gather_keys(
     struct gathering *gathering, const struct audit_words *events, struct error *err);
-/* Merges the quorum values, the trust anchors, and the mutual TLS enforcement level. */
+/*
+ * Merges the quorum values, the trust anchors, and the mutual TLS enforcement level. Call this
+ * function after gather_users().
+ */
 MUST_CHECK int gather_policies(struct gathering *gathering, struct error *err);
 
 #endif

@@ -13,22 +13,27 @@
 
 #define ANCHOR_CHANGES (AUDIT_BIT(AUDIT_CERT_REGISTER) | AUDIT_BIT(AUDIT_CERT_DEREGISTER))
 
+/*
+ * Raises each quorum value to the highest one, but not above the number of merged admins. The
+ * admins that a higher value needs have been deleted or have no majority, so they can't be added.
+ */
 static int gather_values(struct gathering *gathering, struct error *err)
 {
 	struct partition *into = gathering->into;
+	unsigned admins = 0;
 	bool differ = false;
+	const int rc = partition_count_admins(into, &admins, err);
 
-	for (size_t i = 1; i < gathering->count; i++) {
-		for (size_t service = 0; service < QUORUM_VALUES; service++) {
-			unsigned value = gathering->members[i].row.quorum[service];
+	for (enum quorum_service service = 0; rc == 0 && service < QUORUM_VALUES; service++) {
+		const unsigned highest = gathering_highest_value(gathering, service);
+		const unsigned value = highest < admins ? highest : admins;
 
-			if (value <= into->row.quorum[service])
-				continue;
-			into->row.quorum[service] = value;
-			differ = true;
-		}
+		if (value <= into->row.quorum[service])
+			continue;
+		into->row.quorum[service] = value;
+		differ = true;
 	}
-	return differ ? store_partition_update(into->store, &into->row, err) : 0;
+	return differ ? store_partition_update(into->store, &into->row, err) : rc;
 }
 
 /*

@@ -5,6 +5,9 @@
  * If user management requires quorum approval, admins are merged by majority instead. Otherwise, a
  * single admin could bypass the quorum by creating more admins on an HSM where it was never
  * enabled. If the HSMs have no majority for an admin's record, the first HSM's record is used.
+ *
+ * The first HSM's admins are kept, even if they were deleted elsewhere, as far as a quorum needs
+ * them. Lowering the quorum value instead would let a single admin remove the quorum.
  */
 #include "partition/gather/gather.h"
 
@@ -20,6 +23,13 @@ struct users {
 	bool needs_quorum; /* True if user management requires quorum approval. */
 	/* In a dry run, the net number of users that the merge would have added so far. */
 	int64_t added;
+	unsigned n_admins; /* The number of admins in the merged result so far. */
+	/* Admins that the merge has removed, up to the number that a quorum can need. */
+	struct removed_admin {
+		struct user_row row;
+		bool is_reported; /* True if the name is already listed as left out. */
+	} removed[QUORUM_MAX];
+	size_t n_removed;
 };
 
 /* The state of one user on one HSM. */
@@ -101,17 +111,22 @@ static int drop(struct users *users, const char *name, struct error *err)
 	return rc != 0 ? rc : store_user_remove(into->store, into->row.id, name, err);
 }
 
-static int put(struct users *users, const struct user_row *row, bool exists, struct error *err)
+static int put(struct users *users, const struct user_row *row, struct error *err)
 {
 	struct partition *into = users->gathering->into;
-	int rc = exists ? 0 : partition_check_user_room(into, users->added, err);
+	struct user_row existing;
+	bool exists = false;
+	int rc = store_user_get(into->store, into->row.id, row->name, &existing, &exists, err);
 
+	if (rc == 0 && !exists)
+		rc = partition_check_user_room(into, users->added, err);
 	if (rc == ERR_USER_LIMIT) {
 		error_clear(err);
 		return leave_out(users, row->name, err);
 	}
 	if (rc != 0)
 		return rc;
+	users->n_admins += row->role == ROLE_ADMIN;
 	if (users->gathering->is_dry_run) {
 		users->added += !exists;
 		return 0;
@@ -141,33 +156,45 @@ static int report_namesake(struct users *users, const struct user_row *kept, str
 	return rc == 0 && owned > 0 ? leave_out(users, kept->name, err) : rc;
 }
 
+/* Replaces the first HSM's version of a user, 'old', with 'best'. Either one can be absent. */
+static int replace(struct users *users, const struct user_state *old, const struct user_state *best,
+    bool is_reported, struct error *err)
+{
+	int rc;
+
+	if (old->found && old->row.role == ROLE_ADMIN) {
+		users->n_admins--;
+		if ((!best->found || best->row.role != ROLE_ADMIN) && users->n_removed < QUORUM_MAX)
+			users->removed[users->n_removed++] =
+			    (struct removed_admin){old->row, is_reported};
+	}
+	if (!best->found)
+		return old->found ? drop(users, old->row.name, err) : 0;
+	rc = put(users, &best->row, err);
+	return rc != 0 ? rc : report_namesake(users, &best->row, err);
+}
+
 static int merge_user(
     struct users *users, const char *name, const struct user_state *states, struct error *err)
 {
+	static const struct user_state deleted = {.found = false};
 	const struct change_log *log = &users->gathering->log;
-	struct partition *into = users->gathering->into;
 	size_t count = users->gathering->count;
 	const struct user_state *best;
-	struct user_row existing;
 	uint32_t holders = 0;
-	bool exists = false;
-	int rc = store_user_get(into->store, into->row.id, name, &existing, &exists, err);
+	int rc;
 
-	if (rc != 0)
-		return rc;
 	for (size_t i = 0; i < count; i++)
 		holders |= states[i].found ? MEMBER_BIT(i) : 0;
 	if (holders != MEMBER_BIT(count) - 1 && change_log_user_was_deleted(log, name))
-		return exists ? drop(users, name, err) : 0;
+		return replace(users, &states[0], &deleted, false, err);
 	best = users->needs_quorum && is_admin(states, count)
 		   ? find_majority(states, count)
 		   : &states[change_log_choose_user(log, name, holders)];
-	if (best && best->found) {
-		rc = put(users, &best->row, exists, err);
-		return rc != 0 ? rc : report_namesake(users, &best->row, err);
-	}
+	if (best && best->found)
+		return replace(users, &states[0], best, false, err);
 	rc = leave_out(users, name, err);
-	return rc == 0 && best && exists ? drop(users, name, err) : rc;
+	return rc == 0 && best ? replace(users, &states[0], best, true, err) : rc;
 }
 
 /*
@@ -219,18 +246,39 @@ static int merge_differing(struct users *users, size_t member, bool missing, str
 	return rc;
 }
 
+/* Puts removed admins back until there are enough to meet every quorum, and at least one. */
+static int restore_admins(struct users *users, struct error *err)
+{
+	unsigned needed = 1;
+	int rc = 0;
+
+	for (enum quorum_service service = 0; service < QUORUM_VALUES; service++) {
+		const unsigned value = gathering_highest_value(users->gathering, service);
+
+		needed = value > needed ? value : needed;
+	}
+	for (size_t i = 0; rc == 0 && i < users->n_removed && users->n_admins < needed; i++) {
+		const struct removed_admin *admin = &users->removed[i];
+
+		rc = put(users, &admin->row, err);
+		if (rc == 0 && !admin->is_reported)
+			rc = leave_out(users, admin->row.name, err);
+	}
+	return rc;
+}
+
 int gather_users(struct gathering *gathering, struct error *err)
 {
 	struct users users = {
 	    .gathering = gathering, .needs_quorum = gathering_needs_quorum(gathering, QUORUM_USER)};
-	int rc = 0;
+	int rc = partition_count_admins(gathering->into, &users.n_admins, err);
 
 	for (size_t i = 1; rc == 0 && i < gathering->count; i++) {
 		rc = merge_differing(&users, i, false, err);
 		if (rc == 0)
 			rc = merge_differing(&users, i, true, err);
 	}
-	return rc;
+	return rc != 0 ? rc : restore_admins(&users, err);
 }
 
 static int keep_lock(struct partition *into, const struct user_row *locked, struct error *err)

@@ -40,7 +40,7 @@ bool partition_user_approves(const struct user_row *user)
 }
 
 /* Registered or not: those who are not yet can do so whenever they like. */
-static int count_admins(const struct partition *partition, unsigned *count, struct error *err)
+int partition_count_admins(const struct partition *partition, unsigned *count, struct error *err)
 {
 	struct user_row *users = NULL;
 	size_t n = 0;
@@ -62,7 +62,7 @@ static int check_value(const struct partition *partition, unsigned value, struct
 		return 0;
 	if (value < QUORUM_MIN || value > QUORUM_MAX)
 		return error_raise(err, ERR_QUORUM_VALUE);
-	rc = count_admins(partition, &admins, err);
+	rc = partition_count_admins(partition, &admins, err);
 	return rc != 0 || value <= admins ? rc : error_raise(err, ERR_QUORUM_VALUE);
 }
 

@@ -5,6 +5,7 @@
 #include "base/secret.h"
 #include "crypto/crypto.h"
 #include "partition/private.h"
+#include "partition/user/login-record.h"
 #include "partition/user/password.h"
 #include "store/rows/audit.h"
 
@@ -82,7 +83,7 @@ int partition_login_parameters(const struct partition *partition, const char *na
 	return rc;
 }
 
-static int is_password_of(const struct partition *partition, const struct user_row *user,
+int partition_is_password_of(const struct partition *partition, const struct user_row *user,
     const struct password_verifier *offered, bool *is_right, struct error *err)
 {
 	struct password_verifier sealed;
@@ -104,7 +105,7 @@ int partition_inspect_password(const struct partition *partition, const struct u
 		return 0;
 	rc = crypto_password_verifier(password, offered.salt, offered.cost, offered.hash, err);
 	if (rc == 0)
-		rc = is_password_of(partition, user, &offered, is_right, err);
+		rc = partition_is_password_of(partition, user, &offered, is_right, err);
 	secret_wipe(&offered, sizeof(offered));
 	return rc;
 }
@@ -118,7 +119,7 @@ static int count_failure(struct partition *partition, struct user_row *user, str
 	return rc != 0 ? rc : error_raise(err, ERR_CREDENTIALS);
 }
 
-static bool signature_holds(const struct user_row *user, const struct partition_session *session,
+bool partition_signature_holds(const struct user_row *user, const struct partition_session *session,
     const struct bytes *signature)
 {
 	struct error ignored = ERROR_INIT;
@@ -134,12 +135,12 @@ static int check_factors(struct partition *partition, struct user_row *user,
     const struct partition_session *session, struct error *err)
 {
 	bool holds = false;
-	int rc = is_password_of(partition, user, offered, &holds, err);
+	int rc = partition_is_password_of(partition, user, offered, &holds, err);
 
 	if (rc != 0)
 		return rc;
 	if (user->mfa && signature)
-		holds = signature_holds(user, session, signature) && holds;
+		holds = partition_signature_holds(user, session, signature) && holds;
 	if (!holds)
 		return count_failure(partition, user, err);
 	if (user->mfa && !signature)
@@ -221,17 +222,8 @@ static int close_sessions(const struct partition *partition, bool own, struct er
 	size_t count = 0;
 	int rc = store_login_ended(partition->store, partition->row.id, own, &dead, &count, err);
 
-	for (size_t i = 0; rc == 0 && i < count; i++) {
-		const struct audit_entry entry = {.opcode = AUDIT_CLOSE_SESSION};
-		struct partition_session session = {.login = dead[i].id, .role = dead[i].role};
-
-		memcpy(session.username, dead[i].username, sizeof(session.username));
-		/* Another connection of this process may still count on it. */
-		rc = dead[i].is_own ? store_login_remove(partition->store, dead[i].id, err)
-				    : store_login_close(partition->store, dead[i].id, err);
-		if (rc == 0)
-			rc = partition_audit(partition, &session, &entry, err);
-	}
+	for (size_t i = 0; rc == 0 && i < count; i++)
+		rc = partition_close_login(partition, &dead[i], err);
 	free(dead);
 	return rc;
 }
@@ -239,7 +231,6 @@ static int close_sessions(const struct partition *partition, bool own, struct er
 static int begin_session(struct partition *partition, const char *name, enum user_role role,
     struct partition_session *session, struct error *err)
 {
-	static const struct audit_entry entry = {.opcode = AUDIT_LOGIN};
 	int rc;
 
 	store_audit_expect(partition->store, partition->row.id);
@@ -248,7 +239,7 @@ static int begin_session(struct partition *partition, const char *name, enum use
 		return rc;
 	strncpy(session->username, name, USERNAME_MAX);
 	session->role = role;
-	rc = partition_audit(partition, session, &entry, err);
+	rc = partition_audit_login(partition, session, err);
 	if (rc != 0)
 		partition_session_done(session);
 	return rc;

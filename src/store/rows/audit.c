@@ -383,6 +383,20 @@ int store_audit_before(struct store *store, int64_t partition, int64_t number, i
 	return rc;
 }
 
+int store_audit_of_logins(struct store *store, int64_t partition, int login_opcode,
+    int other_opcode, struct audit_row **rows, size_t *count, struct error *err)
+{
+	static const struct sql_reader reader = {sizeof(struct audit_row), read_row, NULL};
+	struct db_rows *s = NULL;
+	int rc = db_query(store->db, err, &s,
+	    "SELECT " COLUMNS " FROM audit WHERE partition = ?1 AND response = 0 AND (opcode = ?3"
+	    " OR (opcode = ?2 AND session IN (SELECT id FROM login))) ORDER BY sequence",
+	    "iii", partition, (int64_t)login_opcode, (int64_t)other_opcode);
+
+	return rc ? rc
+		  : sql_list(store, s, &reader, &(struct sql_items){NULL, 0}, rows, count, err);
+}
+
 int store_audit_of_user(struct store *store, const char *username, uint64_t opcodes, int landmark,
     struct audit_row **rows, size_t *count, struct error *err)
 {

@@ -11,35 +11,30 @@ int store_login_prepare(struct store *store, struct error *err)
 	return db_slot(store->db) ? 0 : db_slot_take(store->db, err);
 }
 
-/* A row of a login, and whether its process lives. */
-struct login_state {
-	struct login_row row;
-	bool is_alive;
-};
-
 static int read_login(
     struct store *store, struct db_rows *s, const void *context, void *item, struct error *err)
 {
-	struct login_state *state = item;
+	struct login_row *row = item;
 	int64_t slot = db_int64(s, 1);
 	int role = ROLE_NONE;
-	int rc = sql_text(s, 2, state->row.username, sizeof(state->row.username), err);
+	int rc = sql_text(s, 2, row->username, sizeof(row->username), err);
 
 	(void)context;
 	if (!rc)
 		rc = sql_enum(s, 3, ROLE_INCONSISTENT, &role, err);
 	if (!rc)
-		rc = db_slot_alive(store->db, slot, &state->is_alive, err);
-	state->row.id = db_int64(s, 0);
-	state->row.role = (enum user_role)role;
-	state->row.is_own = slot != 0 && slot == db_slot(store->db);
+		rc = db_slot_alive(store->db, slot, &row->is_alive, err);
+	row->id = db_int64(s, 0);
+	row->slot = slot;
+	row->role = (enum user_role)role;
+	row->is_own = slot != 0 && slot == db_slot(store->db);
 	return rc;
 }
 
-static int list_logins(struct store *store, int64_t partition, struct login_state **logins,
+int store_login_list(struct store *store, int64_t partition, struct login_row **logins,
     size_t *count, struct error *err)
 {
-	static const struct sql_reader reader = {sizeof(struct login_state), read_login, NULL};
+	static const struct sql_reader reader = {sizeof(struct login_row), read_login, NULL};
 	struct sql_items items = {NULL, 0};
 	struct db_rows *s = NULL;
 	int rc = db_query(store->db, err, &s,
@@ -55,36 +50,56 @@ static int list_logins(struct store *store, int64_t partition, struct login_stat
 int store_login_ended(struct store *store, int64_t partition, bool own, struct login_row **rows,
     size_t *count, struct error *err)
 {
-	struct login_state *logins = NULL;
+	struct login_row *logins = NULL;
 	size_t n = 0;
-	int rc = list_logins(store, partition, &logins, &n, err);
+	int rc = store_login_list(store, partition, &logins, &n, err);
 
 	*count = 0;
 	*rows = rc ? NULL : calloc(n ? n : 1, sizeof(**rows));
 	if (!rc && !*rows)
 		rc = error_raise(err, ERR_MEMORY);
 	for (size_t i = 0; !rc && i < n; i++) {
-		if (!logins[i].is_alive || (own && logins[i].row.is_own))
-			(*rows)[(*count)++] = logins[i].row;
+		if (!logins[i].is_alive || (own && logins[i].is_own))
+			(*rows)[(*count)++] = logins[i];
 	}
 	free(logins);
+	return rc;
+}
+
+static int insert_login(struct store *store, int64_t partition, const char *username,
+    enum user_role role, int64_t slot, int64_t *login, struct error *err)
+{
+	int64_t before = db_own_changes(store->db);
+	int rc = db_run(store->db, err,
+	    "INSERT INTO login (partition, username, role, slot) VALUES (?, ?, ?, ?)", "itii",
+	    partition, username, (int64_t)role, slot);
+
+	if (!rc)
+		rc = db_last_id(store->db, login, err);
+	mark_skip(store, MARK_LOGS, before);
 	return rc;
 }
 
 int store_login_add(struct store *store, int64_t partition, const char *username,
     enum user_role role, int64_t *login, struct error *err)
 {
-	int64_t before = db_own_changes(store->db);
 	int rc = store_login_prepare(store, err);
 
-	if (!rc)
-		rc = db_run(store->db, err,
-		    "INSERT INTO login (partition, username, role, slot) VALUES (?, ?, ?, ?)",
-		    "itii", partition, username, (int64_t)role, db_slot(store->db));
-	if (!rc)
-		rc = db_last_id(store->db, login, err);
-	mark_skip(store, MARK_LOGS, before);
-	return rc;
+	return rc ? rc
+		  : insert_login(store, partition, username, role, db_slot(store->db), login, err);
+}
+
+int store_login_copy(struct store *store, int64_t partition, const struct login_row *row,
+    int64_t *login, struct error *err)
+{
+	return insert_login(store, partition, row->username, row->role, row->slot, login, err);
+}
+
+int store_login_reset(struct store *store, int64_t login, struct error *err)
+{
+	int rc = db_run(store->db, err, "DELETE FROM token WHERE login = ?", "i", login);
+
+	return rc ? rc : store_login_set_keys(store, login, &(struct key_counts){0}, err);
 }
 
 int store_login_remove(struct store *store, int64_t login, struct error *err)
@@ -149,9 +164,9 @@ int store_login_exists(struct store *store, int64_t login, int64_t partition, co
 
 int store_login_count(struct store *store, int64_t partition, size_t *count, struct error *err)
 {
-	struct login_state *logins = NULL;
+	struct login_row *logins = NULL;
 	size_t n = 0;
-	int rc = list_logins(store, partition, &logins, &n, err);
+	int rc = store_login_list(store, partition, &logins, &n, err);
 
 	*count = 0;
 	for (size_t i = 0; !rc && i < n; i++)
@@ -163,13 +178,13 @@ int store_login_count(struct store *store, int64_t partition, size_t *count, str
 int store_login_alive(
     struct store *store, int64_t partition, const char *username, bool *alive, struct error *err)
 {
-	struct login_state *logins = NULL;
+	struct login_row *logins = NULL;
 	size_t count = 0;
-	int rc = list_logins(store, partition, &logins, &count, err);
+	int rc = store_login_list(store, partition, &logins, &count, err);
 
 	*alive = false;
 	for (size_t i = 0; !rc && i < count; i++) {
-		if (logins[i].is_alive && strcmp(logins[i].row.username, username) == 0)
+		if (logins[i].is_alive && strcmp(logins[i].username, username) == 0)
 			*alive = true;
 	}
 	free(logins);

@@ -282,10 +282,20 @@ MUST_CHECK int store_login_remove_all(
     struct store *store, int64_t partition, const char *username, struct error *err);
 struct login_row {
 	int64_t id;
-	bool is_own; /* True if the login belongs to this process */
+	int64_t slot;  /* The liveness lock, which identifies the login's process */
+	bool is_alive; /* True if that process is still running */
+	bool is_own;   /* True if the login belongs to this process */
 	char username[USERNAME_MAX + 1];
 	enum user_role role;
 };
+/* Lists all of an HSM's logins. The caller must free *logins. */
+MUST_CHECK int store_login_list(struct store *store, int64_t partition, struct login_row **logins,
+    size_t *count, struct error *err);
+/* Adds a login that has the same user and process as 'row'. */
+MUST_CHECK int store_login_copy(struct store *store, int64_t partition, const struct login_row *row,
+    int64_t *login, struct error *err);
+/* Deletes a login's quorum tokens, and releases the capacity of its session keys. */
+MUST_CHECK int store_login_reset(struct store *store, int64_t login, struct error *err);
 /*
  * Lists the logins whose process has exited, so that the caller can remove them. If 'own' is true,
  * also lists this process's logins. The caller must free *rows.

@@ -29,6 +29,12 @@ MUST_CHECK int store_audit_changes(struct store *store, const char *cluster_id, 
 MUST_CHECK int store_audit_before(struct store *store, int64_t partition, int64_t number,
     int64_t session, int opcode, struct audit_row *row, bool *found, struct error *err);
 /*
+ * Lists an HSM's successful events, oldest first: those with 'login_opcode' whose login still
+ * exists, and all those with 'other_opcode'. The caller must free *rows.
+ */
+MUST_CHECK int store_audit_of_logins(struct store *store, int64_t partition, int login_opcode,
+    int other_opcode, struct audit_row **rows, size_t *count, struct error *err);
+/*
  * Lists up to 'most' recent API calls that are not read-only, searching only the last 10,000 calls.
  * Free the result with api_call_rows_free().
  */

@@ -38,6 +38,10 @@ def create(name, role=USER_ROLE):
     return "user", "create", "--username", name, "--role", role, "--password", PASSWORD
 
 
+def set_password(name, role=USER_ROLE, password=PASSWORD):
+    return "user", "change-password", "--username", name, "--role", role, "--password", password
+
+
 class MissedChangeTest(LabTest):
     def lose(self, hsm):
         self.estate.lab_command("fault", "set", "--hsm-id", hsm, "--kind", "unreachable")
@@ -105,6 +109,34 @@ class WarningTest(MissedChangeTest):
         result = self.estate.cli("user", "change-password", "--username", "carol", "--role", USER_ROLE,
                                  "--password", PASSWORD, as_user=ADMIN, check=True)
         self.expect(result.stderr, CHANGED, f"{self.second} does not have the user", "'user create'")
+
+    def test_session_remembers_that_an_hsm_lacks_its_user(self):
+        self.lose(self.second)
+        self.estate.make_users("carol")
+        with Member(self.estate, "carol", USER_ROLE) as carol:
+            carol.enter()
+            self.find()
+            self.expect(carol.watch("user list")[1], ENTERED, "'user create'")
+            self.estate.make_users("dora")
+            self.expect(carol.watch(" ".join((*AES, "one")))[1], CHANGED, "'user create'")
+
+    def test_advice_repairs_a_missed_change_of_ones_own_password(self):
+        new = "N3w-Passw0rd"
+        admin, alice = set_password("admin", "admin", new), set_password("alice", USER_ROLE, new)
+        self.lose(self.second)
+        self.expect(self.estate.cli(*alice, as_user=ALICE, check=True).stderr, CHANGED, "ask an admin")
+        self.expect(self.estate.cli(*admin, as_user=ADMIN, check=True).stderr, CHANGED, "each old password")
+        self.find()
+        with Member(self.estate, "admin") as session:
+            # The login with the old password succeeds only if the outdated HSM is asked first.
+            self.lose(self.first)
+            session.enter()
+            self.find()
+            self.expect(session.watch("user list")[1], ENTERED, "'localhsm check'")
+            self.expect(session.watch(" ".join(admin))[1], CHANGED, "log in with the new password")
+        for words in admin, alice:
+            self.assertEqual(self.estate.cli(*words, as_user=signing.pin("admin", "admin", new), check=True).stderr, "")
+        self.assertEqual(self.estate.cli("key", "list", as_user=signing.pin("alice", password=new), check=True).stderr, "")
 
     def test_mfa_login_does_not_extend_to_new_or_reconnected_hsms(self):
         self.estate.ask(*create("officer", "admin"), as_user=ADMIN)
@@ -231,6 +263,83 @@ class MigrationTest(MissedChangeTest):
         self.expect_all()
         self.change_type("hsm1.medium")
         self.expect_all()
+
+
+class CopyTest(MissedChangeTest):
+    def setUp(self):
+        self.estate = self.lab.estate(OLD)
+        self.source = "--cluster-id", self.estate.clusters["source"]
+        self.hsms = self.estate.lab_command("cloudhsmv2", "describe-clusters").answer["Clusters"][0]["Hsms"]
+        self.first, self.second = (hsm["HsmId"] for hsm in self.hsms)
+
+    def add_hsm(self):
+        return self.estate.lab_command("cloudhsmv2", "create-hsm", *self.source,
+                                       "--availability-zone", self.estate.zone()).answer["Hsm"]["HsmId"]
+
+    def clone(self):
+        """Clones the cluster, and returns the option that selects the clone."""
+        return "--cluster-id", self.estate.lab_command("up", "--clone-of", self.source[1]).data["cluster-id"]
+
+    def miss(self, hsm, *commands, as_user=ADMIN):
+        self.lose(hsm)
+        for words in commands:
+            self.estate.ask(*words, as_user=as_user)
+        self.find()
+
+    def test_admins_of_a_clone_can_meet_its_quorum(self):
+        value = "quorum", "token-sign", "set-quorum-value", "--service", "user", "--value"
+        delete = "user", "delete", "--username", "third", "--role", "admin"
+        grow, shrink = ((*value, "1"), create("third", "admin"), (*value, "3")), ((*value, "1"), delete, (*value, "2"))
+        # The merge starts from the first HSM, so the clone has that HSM's admins.
+        for changes, misses, expected in (grow, 0, 2), (grow, 1, 3), (shrink, 0, 3), (shrink, 1, 2):
+            with self.subTest(change=changes[1][1], misses=misses):
+                self.setUp()
+                self.estate.ask(*create("second", "admin"), as_user=ADMIN)
+                self.miss(self.hsms[1 - misses]["HsmId"], create("bob"))
+                for words in grow if changes is shrink else [(*value, "2")]:
+                    self.estate.ask(*words, as_user=ADMIN)
+                self.miss(self.hsms[misses]["HsmId"], *changes)
+                clone = self.clone()
+                roles = [user["role"] for user in self.estate.ask("user", "list", *clone)["users"]]
+                quorum = self.estate.ask("quorum", "token-sign", "list-quorum-values", *clone)["user"]
+                self.assertEqual((roles.count("admin"), quorum), (expected, expected))
+
+    def test_newer_hsm_has_a_namesake_only_if_it_copied_an_hsm_that_missed_the_deletion(self):
+        replace = ("user", "delete", "--username", "alice", "--role", USER_ROLE), create("alice")
+        for is_missed, is_strict, expected in (False, True, "full"), (True, False, "full"), (True, True, "inconsistent"):
+            with self.subTest(is_missed=is_missed, is_strict=is_strict):
+                self.setUp()
+                self.estate.lab_command("set", "strict", "on" if is_strict else "off")
+                self.estate.make_users("alice")
+                if is_missed:
+                    self.lose(self.second)
+                for words in replace:
+                    self.estate.ask(*words, as_user=ADMIN)
+                self.find()
+                third = self.add_hsm()
+                self.estate.lab_command("cloudhsmv2", "delete-hsm", *self.source, "--hsm-id", self.second)
+                self.miss(third, set_password("alice"))
+                self.miss(third, (*AES, "one"), as_user=ALICE)
+                self.estate.lab_command("clock", "advance", "--by", "1h")
+                key, = self.estate.ask("key", "list", "--verbose", as_user=ALICE)["matched_keys"]
+                self.assertEqual(key["key-info"]["cluster-coverage"], expected)
+
+    def test_each_command_of_cloudhsm_mgmt_util_is_one_change(self):
+        for is_global, expected in (True, ("two", False)), (False, ("two", True)):
+            with self.subTest(is_global=is_global):
+                self.setUp()
+                self.estate.make_users("alice")
+                key = self.estate.ask(*AES, "key", "--attributes", "decrypt=true", as_user=ALICE)["key"]
+                self.miss(self.second, ("key", "set-attribute", "--filter", "attr.label=key", "--name", "decrypt",
+                                        "--value", "false"), as_user=ALICE)
+                script = f"loginHSM CU alice {PASSWORD}\n"
+                for server, label in enumerate(("one", "two")):
+                    command = f"setAttribute {int(key['key-reference'], 16)} 3 {label}\ny\n"
+                    script += command if is_global else f"server {server}\n{command}exit\n"
+                self.estate.shell(f"configure -a {self.hsms[0]['EniIp']} && configure -m")
+                self.estate.run("cloudhsm_mgmt_util", "/opt/cloudhsm/etc/cloudhsm_mgmt_util.cfg", stdin=script + "quit\n")
+                key, = self.estate.ask("key", "list", "--verbose", *self.clone(), as_user=ALICE)["matched_keys"]
+                self.assertEqual((key["attributes"]["label"], key["attributes"]["decrypt"]), expected)
 
 
 if __name__ == "__main__":

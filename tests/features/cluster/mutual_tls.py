@@ -442,6 +442,59 @@ class DroppedTest(MutualTlsLab):
         self.assertEqual(session.ask("cluster mtls get-enforcement"), {"error_code": 1, "data": NOT_LOGGED_IN})
         self.ask(host, *LEVEL)
 
+    def assertBlocksAdmin(self, host, expected):
+        result = self.cli(host, "user", "change-password", "--username", "alice", "--role", "crypto-user",
+                          "--password", PASSWORD)
+        if expected:
+            self.assertRefused(result, "User is currently logged in")
+        else:
+            self.assertEqual(result.status, 0, str(result))
+
+    def test_enforcement_ends_an_idle_login(self):
+        plain, host = self.host("plain"), self.good_host()
+        self.register(host)
+        session = self.session(plain, LOGIN_ALICE)
+        for _ in range(2):
+            self.assertBlocksAdmin(host, True)
+            self.enforce(host)
+            self.assertBlocksAdmin(host, False)
+            self.ask(host, *ENFORCE, "none")
+            session.must(LOGIN_ALICE)
+
+    def test_connection_keeps_the_certificate_of_its_handshake(self):
+        self.shop.signed("stranger", "client", "other", "1826")
+        self.shop.chain("rotated.pem", "client")
+        host, rotated = self.host("other", "stranger.crt"), self.host("rotated", "rotated.pem")
+        self.register({})
+        self.register({}, "other.crt")
+        self.enforce(host)
+        session = self.session(rotated, LOGIN_ALICE)
+        for contents in (), ("third",), ("stranger",):
+            self.shop.chain("rotated.pem", *contents)
+            session.must("key list")
+        self.ask(host, *DEREGISTER, "1")
+        self.assertBlocksAdmin(host, False)
+        self.assertEqual(session.ask("key list")["data"], NOT_LOGGED_IN)
+        # The new connection has the new certificate, so the old trust anchor no longer matters.
+        session.must(LOGIN_ALICE)
+        self.register(host)
+        self.ask(host, *DEREGISTER, "1")
+        self.assertBlocksAdmin(host, True)
+        session.must("key list")
+
+    def test_renewed_certificate_keeps_a_session_open_on_old_and_new_hsms(self):
+        self.shop.signed("renewed", "client", "root", "2")
+        host = self.host("renewed", "renewed.crt")
+        self.register(host)
+        self.enforce(host)
+        session = self.session(host, LOGIN_ALICE)
+        self.shop.chain("renewed.crt", "client")
+        self.estate.lab_command("clock", "advance", "--by", "3d")
+        self.estate.lab_command("cloudhsmv2", "create-hsm", "--cluster-id", self.estate.clusters["source"],
+                                "--availability-zone", self.estate.zone())
+        key = session.must("key generate-symmetric aes --label k --key-length-bytes 32")["key"]
+        self.assertEqual(key["key-info"]["cluster-coverage"], "full")
+
     def configure_away(self, host):
         """The plain configuration, on whichever host it was copied from."""
         config = os.path.join(host["LOCALHSM_CLIENT"], "etc", "cloudhsm-cli.cfg")

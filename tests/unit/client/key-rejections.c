@@ -386,15 +386,11 @@ static void delete_both_hsms(void)
 	succeed(delete_hsm(first.cluster_id, first.hsm_id));
 }
 
-START_TEST(a_request_needs_a_login_on_at_least_one_hsm)
+START_TEST(a_request_logs_in_to_the_hsm_that_replaced_all_others)
 {
 	log_in_again("admin", ROLE_ADMIN);
 	create_hsm(first.cluster_id, "us-east-1a");
 	delete_both_hsms();
-	/* The client logs in to the new HSM only when it connects. */
-	refuse(create("bob", ROLE_CRYPTO_USER, NULL), ERR_USER_REQUIRED, "");
-	ck_assert_int_eq(connection_role(connection), ROLE_ADMIN);
-	connect_both();
 	succeed(create("bob", ROLE_CRYPTO_USER, NULL));
 }
 END_TEST
@@ -658,7 +654,7 @@ int main(void)
 	tcase_add_test(tests, a_login_that_the_hsm_has_dropped_is_not_used);
 	tcase_add_test(tests, mfa_needs_a_signature_only_for_each_hsm_that_sent_a_challenge);
 	tcase_add_test(tests, a_certificate_that_the_cluster_lacks_cannot_be_read);
-	tcase_add_test(tests, a_request_needs_a_login_on_at_least_one_hsm);
+	tcase_add_test(tests, a_request_logs_in_to_the_hsm_that_replaced_all_others);
 	tcase_add_test(tests, strict_mode_rejects_a_token_for_a_service_without_a_quorum);
 	tcase_add_loop_test(
 	    tests, a_library_can_keep_using_a_key_that_is_left_on_one_hsm, 0, ARRAY_LENGTH(losses));

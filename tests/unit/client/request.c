@@ -60,8 +60,10 @@ START_TEST(a_fault_is_triggered_only_if_it_affects_the_request)
 
 		if (cases[_i].conditions[i] != HEALTHY)
 			succeed(estate_fault_set(estate, link->hsm.hsm_id, FAULT_REFUSES, &err));
-		if (cases[_i].conditions[i] == FAULTY_AND_LOGGED_OUT)
+		if (cases[_i].conditions[i] == FAULTY_AND_LOGGED_OUT) {
 			partition_session_done(&link->session);
+			link->login_tried = true;
+		}
 	}
 	succeed(connection_request(connection, &err));
 	ck_assert_int_eq(connection_fan_out(connection, &fan_out, &err), cases[_i].reported);

@@ -274,6 +274,11 @@ START_TEST(mutual_tls_leaves_anchors_and_levels)
 	next(AUDIT_CERT_REGISTER, "carol");
 	succeed(partition_mtls_set_level(&hsm, &admin, MTLS_CLUSTER, NULL, &err));
 	next(AUDIT_SET_POLICY, "admin");
+	/* The fixture logged these users in without a certificate. */
+	next(AUDIT_CLOSE_SESSION, "admin");
+	next(AUDIT_CLOSE_SESSION, "alice");
+	next(AUDIT_CLOSE_SESSION, "bob");
+	next(AUDIT_CLOSE_SESSION, "carol");
 	succeed(partition_anchor_deregister(&hsm, &admin, 1, NULL, &err));
 	next(AUDIT_CERT_DEREGISTER, "admin");
 	nothing_more();
