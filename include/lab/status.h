@@ -100,6 +100,7 @@ struct status_cluster {
 	 * cluster.
 	 */
 	char source_backup_id[RESOURCE_ID_MAX + 1], source_cluster_id[RESOURCE_ID_MAX + 1];
+	char source_region[REGION_MAX + 1]; /* Empty if the original cluster no longer exists. */
 	struct status_hsm *hsms;
 	size_t n_hsms;
 	/* False if the cluster has no active HSM. Its user and key counts are then 0. */

@@ -61,6 +61,19 @@ class StatusTest(LabTest):
         status = self.status()
         self.assertEqual((status["clusters"][0]["health"], status["inconsistent"]), ("ok", {"total": 0, "items": []}))
 
+    def test_hidden_cluster_is_not_reported_as_deleted(self):
+        blue = {"name": "blue", "admin-password": PASSWORD}
+        made = self.estate.lab_command("apply", "-", stdin=json.dumps({
+            "clusters": [blue, {**blue, "name": "green", "source": "blue"}],
+            "kms": {"key-stores": [{"name": "store", "cluster": "blue", "password": PASSWORD, "connected": False}]}}))
+
+        def complaints():
+            text = self.screen("green") + self.estate.lab_command("status", "green", "--output", "html").stdout
+            return set(re.findall(r"1 critical finding|no longer exists|\(deleted\)", text))
+        self.assertEqual(set(), complaints())
+        self.estate.lab_command("down", made.data["clusters"][0]["cluster-id"], "--yes")
+        self.assertEqual(3, len(complaints()))
+
     def test_healthy_estate_shows_no_problems_and_is_unchanged(self):
         stored = self.estate.tables()
         self.assertNotRegex(self.screen().lower(), "fault|unreachable|inconsistent|!|kms|progress|warning|health")

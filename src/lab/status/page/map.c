@@ -308,7 +308,7 @@ static struct box put_cluster(struct map *map, const struct status_cluster *clus
 /* Clusters and their clones */
 
 /*
- * Returns the cluster that 'clone' was restored from, or NULL if there is none or it was deleted.
+ * Returns the cluster that 'clone' was restored from, or NULL if there is none or it isn't shown.
  * Only older clusters need to be searched.
  */
 static const struct status_cluster *source_of(
@@ -328,9 +328,9 @@ static void put_origin(struct map *map, const struct status_cluster *clone, int 
 	    clone->source_cluster_id[0] != '\0' ? clone->source_cluster_id : "a cluster";
 	char where[REGION_MAX + sizeof("(deleted) ")] = "";
 
-	if (source && strcmp(source->region, clone->region) != 0)
-		(void)snprintf(where, sizeof(where), "in %s ", source->region);
-	else if (!source && clone->source_cluster_id[0] != '\0')
+	if (clone->source_region[0] != '\0' && strcmp(clone->source_region, clone->region) != 0)
+		(void)snprintf(where, sizeof(where), "in %s ", clone->source_region);
+	else if (clone->source_region[0] == '\0' && clone->source_cluster_id[0] != '\0')
 		(void)snprintf(where, sizeof(where), "(deleted) ");
 	map->y += GAP;
 	if (map->layout->columns > 1 && source && cluster_name_is_plain(source->name) &&

@@ -5,6 +5,22 @@
 
 #include <string.h>
 
+int status_locate_cluster(
+    struct store *store, const char *cluster_id, char region[REGION_MAX + 1], struct error *err)
+{
+	struct cluster_row row;
+	bool found = false;
+	const int rc = store_cluster_get(store, cluster_id, &row, &found, err);
+
+	region[0] = '\0';
+	if (rc != 0 || !found)
+		return rc;
+	if (row.state != CLUSTER_DELETED)
+		memcpy(region, row.region, sizeof(row.region));
+	cluster_row_done(&row);
+	return 0;
+}
+
 static int find_source(struct store *store, struct status_cluster *cluster, struct error *err)
 {
 	struct backup_row backup;
@@ -13,10 +29,12 @@ static int find_source(struct store *store, struct status_cluster *cluster, stru
 		     ? store_backup_get(store, cluster->source_backup_id, &backup, &found, err)
 		     : 0;
 
-	if (rc == 0 && found)
-		SET_TEXT(cluster->source_cluster_id,
-		    *backup.source_cluster ? backup.source_cluster : backup.cluster_id);
-	return rc;
+	if (rc != 0 || !found)
+		return rc;
+	SET_TEXT(cluster->source_cluster_id,
+	    *backup.source_cluster ? backup.source_cluster : backup.cluster_id);
+	return status_locate_cluster(
+	    store, cluster->source_cluster_id, cluster->source_region, err);
 }
 
 static int count_contents(

@@ -38,5 +38,11 @@ void status_cut_list(struct status_list *list, const struct status_range *range,
 
 /* Returns true unless the query is limited to another cluster. */
 bool status_includes(const struct collector *collector, const char *cluster_id);
+/*
+ * Finds the Region of a cluster, even if the query hides that cluster. Sets 'region' to "" if the
+ * cluster doesn't exist or was deleted.
+ */
+MUST_CHECK int status_locate_cluster(
+    struct store *store, const char *cluster_id, char region[REGION_MAX + 1], struct error *err);
 
 #endif

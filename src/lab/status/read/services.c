@@ -25,10 +25,14 @@ static int count_keys(struct store *store, struct status_kms *kms, struct error 
 	return rc;
 }
 
-static void add_key_store(struct status *status, const struct key_store *row)
+static int add_key_store(
+    struct collector *collector, const struct key_store *row, struct error *err)
 {
+	struct status *status = collector->status;
 	struct status_key_store *added =
 	    POOL_ADD(&status->pool, status->key_stores, status->n_key_stores);
+	char region[REGION_MAX + 1];
+	const int rc = status_locate_cluster(collector->store, row->cluster_id, region, err);
 
 	SET_TEXT(added->key_store_id, row->id);
 	SET_TEXT(added->region, row->region);
@@ -36,9 +40,8 @@ static void add_key_store(struct status *status, const struct key_store *row)
 	SET_TEXT(added->cluster_id, row->cluster_id);
 	SET_TEXT(added->error, row->error);
 	added->state = key_store_state_name(row->state);
-	added->is_orphaned = true;
-	for (size_t i = 0; i < status->n_clusters; i++)
-		added->is_orphaned &= strcmp(status->clusters[i].cluster_id, row->cluster_id) != 0;
+	added->is_orphaned = region[0] == '\0';
+	return rc;
 }
 
 static int add_key_stores(struct collector *collector, const char *region, struct error *err)
@@ -48,7 +51,7 @@ static int add_key_stores(struct collector *collector, const char *region, struc
 	int rc = key_store_list(collector->store, region, &rows, &count, err);
 
 	for (size_t i = 0; rc == 0 && i < count; i++)
-		add_key_store(collector->status, &rows[i]);
+		rc = add_key_store(collector, &rows[i], err);
 	key_stores_free(rows, count);
 	return rc;
 }
