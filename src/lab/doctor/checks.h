@@ -41,6 +41,13 @@ struct doctor_target {
 	/* A handle for the cluster's Region, or NULL if the cluster wasn't found. */
 	struct estate *estate;
 	struct cluster_view view;
+	const char *region;
+	/*
+	 * The clusters from which the user must choose, or NULL. If this field is set, 'estate' is
+	 * NULL, and 'view' has only a placeholder for the cluster ID.
+	 */
+	const char *choices;
+	bool has_trusted_choices; /* True if the configured CA file fits all of those clusters. */
 };
 
 /* Checks that the estate is usable. If it is, opens it as 'doctor->estate'. */
@@ -123,9 +130,17 @@ bool doctor_report_der_ca(struct doctor *doctor, const char *check, const char *
  */
 void doctor_target_find(
     struct doctor *doctor, const struct doctor_entry *entry, struct doctor_target *target);
-/* Finds the first cluster, in any Region, that a client can use. */
-void doctor_target_find_usable(
-    struct doctor *doctor, bool needs_hsm1, struct doctor_target *target);
+/*
+ * Infers the cluster of an entry for which doctor_target_find() found none. That is the only
+ * cluster that has the entry's CA certificate or, if 'entry' is NULL, the only usable cluster.
+ * Otherwise, sets target->choices, unless there is no cluster to choose.
+ */
+void doctor_target_infer(struct doctor *doctor, const struct doctor_entry *entry, bool needs_hsm1,
+    struct doctor_target *target);
+/* If the user must choose the cluster, says so in the most recent finding. */
+void doctor_offer_choices(struct doctor *doctor, const struct doctor_target *target);
+/* Returns true if the entry's CA file contains the target's CA certificate. */
+bool doctor_target_is_trusted(const struct doctor_entry *entry, const struct doctor_target *target);
 void doctor_target_done(struct doctor_target *target);
 /*
  * Returns the path of a standard CA file on this host that contains the cluster's CA certificate,
@@ -139,11 +154,17 @@ char *doctor_target_ca_file(const struct doctor *doctor, const struct doctor_tar
  */
 void doctor_repair_entry(struct doctor *doctor, const struct doctor_entry *entry,
     const struct doctor_target *target, const char *ca_file);
+/* Works like doctor_repair_entry(), but keeps the entry's CA file if that file is correct. */
+void doctor_repair_addresses(
+    struct doctor *doctor, const struct doctor_entry *entry, const struct doctor_target *target);
+/* Adds steps that set the client certificate and key, for which the user must fill in the paths. */
+void doctor_repair_mtls(
+    struct doctor *doctor, const struct doctor_entry *entry, const struct doctor_target *target);
 /*
- * Adds repair steps that point the configuration entry at any usable cluster. If there is no such
+ * Adds repair steps for an entry that doesn't lead to a cluster. If the estate has no usable
  * cluster, the steps create one.
  */
-void doctor_repair_with_any_cluster(struct doctor *doctor, const struct doctor_entry *entry);
+void doctor_repair_unknown_cluster(struct doctor *doctor, const struct doctor_entry *entry);
 void doctor_repair_uninitialized(
     struct doctor *doctor, const struct doctor_entry *entry, const struct doctor_target *target);
 

@@ -84,7 +84,7 @@ static void report_absent(struct doctor *doctor, const struct doctor_entry *entr
 	    "estate. " CONFIG_OTHER_ESTATE_HINT,
 	    config_path(entry->config), id[0] != '\0' ? "cluster" : "the HSM address",
 	    id[0] != '\0' ? id : config_server(entry->config, entry->index, 0));
-	doctor_repair_with_any_cluster(doctor, entry);
+	doctor_repair_unknown_cluster(doctor, entry);
 }
 
 bool doctor_report_der_ca(struct doctor *doctor, const char *check, const char *path)
@@ -147,13 +147,7 @@ static void report_mtls(struct doctor *doctor, const struct doctor_entry *entry,
 		    "Cluster %s requires a client certificate for mutual TLS, but none is "
 		    "configured",
 		    id);
-	if (!component->tool) {
-		doctor_step(doctor, "unset", CONFIG_VARIABLE);
-		return;
-	}
-	doctor_repair_entry(doctor, entry, target, config_ca_file(entry->config, entry->index));
-	doctor_append(
-	    doctor, " --client-cert-hsm-tls-file <CERTIFICATE> --client-key-hsm-tls-file <KEY>");
+	doctor_repair_mtls(doctor, entry, target);
 }
 
 static void report_disconnected(struct doctor *doctor, const struct doctor_entry *entry,
@@ -181,7 +175,7 @@ static void report_disconnected(struct doctor *doctor, const struct doctor_entry
 		    "The HSM addresses in %s are stale. None of them belongs to an active HSM in "
 		    "cluster %s",
 		    config_path(entry->config), id);
-		doctor_repair_entry(doctor, entry, target, NULL);
+		doctor_repair_addresses(doctor, entry, target);
 	} else {
 		report_mtls(doctor, entry, target, error);
 	}
@@ -290,6 +284,22 @@ static bool report_leniencies(struct doctor *doctor, const struct doctor_entry *
 		   recorder->used[LENIENCY_CLUSTER_CERTIFICATE_AS_CA]);
 }
 
+/* Finds the entry's cluster. A cluster without HSMs has no address, so its CA must identify it. */
+static void find_target(
+    struct doctor *doctor, const struct doctor_entry *entry, struct doctor_target *target)
+{
+	struct doctor_target inferred;
+
+	doctor_target_find(doctor, entry, target);
+	if (target->estate || config_cluster_count(entry->config) > 1)
+		return;
+	doctor_target_infer(doctor, entry, false, &inferred);
+	if (inferred.estate && inferred.view.n_hsms == 0)
+		*target = inferred;
+	else
+		doctor_target_done(&inferred);
+}
+
 void doctor_check_entry(
     struct doctor *doctor, struct client *client, const struct doctor_entry *entry)
 {
@@ -305,7 +315,7 @@ void doctor_check_entry(
 	recorder.judge = leniency_set_judge((struct leniency_judge){note_leniency, &recorder});
 	rc = client_connect(client, id[0] != '\0' ? id : NULL, &connection, &error);
 	leniency_set_judge(recorder.judge);
-	doctor_target_find(doctor, entry, &target);
+	find_target(doctor, entry, &target);
 	known = target.estate ? doctor_run_rules(doctor, entry, &target) : NULL;
 	is_explained = target.estate && report_leniencies(doctor, entry, &target, &recorder);
 	if (!target.estate && (rc == ERR_ESTATE_ALTERED || rc == ERR_ESTATE_DAMAGED))

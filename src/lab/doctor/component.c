@@ -108,7 +108,7 @@ static void report_unconfigured(
 		? "No cluster is configured, because %s still contains only placeholder values"
 		: "No cluster is configured, because %s does not exist",
 	    path);
-	doctor_repair_with_any_cluster(doctor, entry);
+	doctor_repair_unknown_cluster(doctor, entry);
 }
 
 static void report_unloaded(struct doctor *doctor, const struct doctor_entry *entry,
@@ -134,10 +134,10 @@ static void report_unloaded(struct doctor *doctor, const struct doctor_entry *en
 		doctor_step(doctor, "unset", CONFIG_VARIABLE);
 	} else if (error->code == ERR_CONFIG_INVALID) {
 		doctor_rename_broken(doctor, path);
-		doctor_repair_with_any_cluster(doctor, entry);
+		doctor_repair_unknown_cluster(doctor, entry);
 	} else {
 		doctor_export(doctor, "LOCALHSM_CLIENT", doctor->host->home.own);
-		doctor_repair_with_any_cluster(doctor, &(struct doctor_entry){&cli});
+		doctor_repair_unknown_cluster(doctor, &(struct doctor_entry){&cli});
 	}
 }
 
@@ -166,13 +166,32 @@ static bool check_file(struct doctor *doctor, const struct component *component,
 	} else if (config_cluster_count(config) > 1 && !component->allows_several_clusters) {
 		doctor_report(doctor, component->name, DOCTOR_BROKEN,
 		    "The file %s lists several clusters, but this library supports only one", own);
-		doctor_repair_with_any_cluster(doctor, &entry);
+		doctor_repair_unknown_cluster(doctor, &entry);
 	} else {
 		check_clusters(doctor, entry);
 		check_log(doctor, &entry);
 	}
 	config_free(config);
 	return first < doctor->n_findings && doctor->findings[first].result == DOCTOR_OK;
+}
+
+/* Adds steps that configure a library for the cluster of cloudhsm-cli, if there is only one. */
+static void repair_like_cli(struct doctor *doctor, const struct component *library)
+{
+	struct doctor_target target = {.estate = NULL};
+	struct error ignored = ERROR_INIT;
+	struct config *config = NULL;
+	const int rc = config_load(doctor->host->home.client, &config, &ignored);
+	const struct doctor_entry entry = {library, config, 0};
+
+	if (rc == 0 && config_cluster_count(config) == 1)
+		doctor_target_find(doctor, &entry, &target);
+	if (target.estate)
+		doctor_repair_addresses(doctor, &entry, &target);
+	else
+		doctor_repair_unknown_cluster(doctor, &(struct doctor_entry){library});
+	doctor_target_done(&target);
+	config_free(config);
 }
 
 /*
@@ -195,7 +214,7 @@ static void check_library_without_file(
 		doctor_report(doctor, library->name, DOCTOR_WARNING,
 		    "This library has no configuration file. When localhsm is in strict mode, each "
 		    "library needs its own configuration file");
-		doctor_repair_with_any_cluster(doctor, &(struct doctor_entry){library});
+		repair_like_cli(doctor, library);
 	} else if (config_cluster_count(config) > 1 && !library->allows_several_clusters) {
 		doctor_report(doctor, library->name, DOCTOR_SKIPPED,
 		    "This library supports only one cluster, but the cloudhsm-cli configuration "

@@ -16,6 +16,7 @@ sources = files(
   'repair.c',
   'rules.c',
   'sdk3.c',
+  'target.c',
   'text.c',
 )
 doctor = static_library('doctor', sources, kwargs: layer)

@@ -3,7 +3,6 @@
  * library to use a cluster.
  */
 #include "lab/doctor/checks.h"
-#include "lab/up.h"
 #include "localhsm/config.h"
 
 #include <stdio.h>
@@ -12,85 +11,9 @@
 
 #define NAME_SIZE (RESOURCE_ID_MAX + 32)
 
-static void target_describe(
-    struct doctor *doctor, const char *cluster_id, struct doctor_target *target)
-{
-	struct estate *estate = doctor->estate;
-	struct error ignored = ERROR_INIT;
-	struct cluster_view view;
-	char region[REGION_MAX + 1];
-
-	*target = (struct doctor_target){.estate = NULL};
-	if (estate_region_of(estate, cluster_id, region, &ignored) == 0 && region[0] != '\0' &&
-	    estate_in_region(estate, region, &estate, &ignored) == 0 &&
-	    estate_describe_cluster(estate, cluster_id, &view, &ignored) == 0)
-		*target = (struct doctor_target){estate, view};
-}
-
-void doctor_target_find(
-    struct doctor *doctor, const struct doctor_entry *entry, struct doctor_target *target)
-{
-	const struct lab lab = {.estate = doctor->estate};
-	struct error ignored = ERROR_INIT;
-	char id[RESOURCE_ID_MAX + 1];
-
-	if (lab_identify(&lab, entry->config, entry->index, id, &ignored) != 0)
-		id[0] = '\0';
-	target_describe(doctor, id, target);
-}
-
-struct target_search {
-	bool needs_hsm1;
-	char cluster_id[RESOURCE_ID_MAX + 1];
-};
-
-static int note_usable(void *context, const struct cluster_view *cluster, struct error *err UNUSED)
-{
-	struct target_search *search = context;
-
-	if (search->cluster_id[0] == '\0' && lab_cluster_accepts_clients(cluster) &&
-	    (!search->needs_hsm1 || cluster->type == HSM_TYPE_HSM1_MEDIUM))
-		memcpy(search->cluster_id, cluster->cluster_id, sizeof(search->cluster_id));
-	return 0;
-}
-
-void doctor_target_find_usable(struct doctor *doctor, bool needs_hsm1, struct doctor_target *target)
-{
-	struct target_search search = {needs_hsm1, ""};
-	struct error ignored = ERROR_INIT;
-	struct estate *estate;
-
-	for (size_t i = 0; search.cluster_id[0] == '\0' && estate_region_at(i); i++) {
-		if (estate_in_region(doctor->estate, estate_region_at(i), &estate, &ignored) != 0 ||
-		    estate_each_cluster(estate, note_usable, &search, &ignored) != 0)
-			break;
-	}
-	target_describe(doctor, search.cluster_id, target);
-}
-
-void doctor_target_done(struct doctor_target *target)
-{
-	if (target->estate)
-		cluster_view_done(&target->view);
-}
-
-char *doctor_target_ca_file(const struct doctor *doctor, const struct doctor_target *target)
-{
-	const char *id = target->view.cluster_id;
-	struct error ignored = ERROR_INIT;
-	struct bytes anchor = BYTES_INIT;
-	char *path = NULL;
-
-	if (estate_trust_anchor(target->estate, id, &anchor, &ignored) == 0)
-		path = config_find_ca_file(doctor->host->home.client, id, bytes_text(&anchor));
-	bytes_done(&anchor);
-	return path;
-}
-
 static void name_cluster(struct doctor *doctor, const struct doctor_target *target)
 {
-	doctor_words(doctor, "--cluster-id", target->view.cluster_id, "--region",
-	    estate_chosen_region(target->estate));
+	doctor_words(doctor, "--cluster-id", target->view.cluster_id, "--region", target->region);
 }
 
 static void remove_entry(struct doctor *doctor, const struct doctor_entry *entry)
@@ -143,6 +66,41 @@ static void fetch_ca(struct doctor *doctor, const struct doctor_target *target, 
 	bytes_append_text(path, "/" CONFIG_CA_FILE);
 }
 
+/*
+ * The configure tools can't change a file that lists several clusters. Removing the entry and
+ * adding it again would drop its options, and would reorder the PKCS #11 slots. These two functions
+ * edit the file with jq instead. Between the calls, add the --arg options that 'fields' uses.
+ */
+static void begin_edit(struct doctor *doctor)
+{
+	doctor_append(doctor, doctor_command(doctor)->len > 0 ? " && edited=$(jq" : "edited=$(jq");
+}
+
+static void end_edit(struct doctor *doctor, const struct doctor_entry *entry, const char *fields)
+{
+	doctor_words(doctor,
+	    pool_format(&doctor->pool, ".clusters[%zu].cluster += {%s}", entry->index, fields),
+	    config_path(entry->config));
+	doctor_append(doctor, ") && printf '%s\\n' \"$edited\" >|");
+	doctor_words(doctor, config_path(entry->config));
+}
+
+static void edit_entry(struct doctor *doctor, const struct doctor_entry *entry,
+    const struct cluster_view *view, const char *ca_file)
+{
+	struct bytes fields = BYTES_INIT;
+
+	bytes_append_text(&fields, "hsm_ca_file: $ca");
+	for (size_t i = 0; i < view->n_hsms; i++)
+		bytes_append_format(&fields, "%s{hostname: \"%s\", port: 2223, enable: true}%s",
+		    i == 0 ? ", servers: [" : "", view->hsms[i].eni_ip,
+		    i + 1 < view->n_hsms ? ", " : "]");
+	begin_edit(doctor);
+	doctor_append(doctor, ca_file[0] == '/' ? " --arg ca " : " --arg ca \"$PWD\"/");
+	quoted_append_word(doctor_command(doctor), ca_file);
+	end_edit(doctor, entry, pool_take(&doctor->pool, &fields));
+}
+
 void doctor_repair_entry(struct doctor *doctor, const struct doctor_entry *entry,
     const struct doctor_target *target, const char *ca_file)
 {
@@ -159,32 +117,64 @@ void doctor_repair_entry(struct doctor *doctor, const struct doctor_entry *entry
 	}
 	if (!ca_file)
 		ca_file = found = doctor_target_ca_file(doctor, target);
-	if (!ca_file)
+	if (!ca_file) {
 		fetch_ca(doctor, target, &fetched);
-	if (is_one_of_several(entry))
-		remove_entry(doctor, entry);
-	doctor_program(doctor, entry->component->tool);
-	if (is_one_of_several(entry))
-		doctor_words(doctor, "add-cluster");
-	name_cluster(doctor, target);
-	doctor_words(doctor, "--hsm-ca-cert", ca_file ? ca_file : bytes_text(&fetched));
+		ca_file = bytes_text(&fetched);
+	}
+	if (is_one_of_several(entry)) {
+		edit_entry(doctor, entry, &target->view, ca_file);
+	} else {
+		doctor_program(doctor, entry->component->tool);
+		name_cluster(doctor, target);
+		doctor_words(doctor, "--hsm-ca-cert", ca_file);
+	}
 	doctor->pool.failed |= bytes_failed(&fetched);
 	bytes_done(&fetched);
 	free(found);
 }
 
-void doctor_repair_with_any_cluster(struct doctor *doctor, const struct doctor_entry *entry)
+void doctor_repair_addresses(
+    struct doctor *doctor, const struct doctor_entry *entry, const struct doctor_target *target)
 {
-	struct doctor_target target = {.estate = NULL};
+	const bool keeps_ca = !can_join(entry, target) && doctor_target_is_trusted(entry, target);
 
-	if (doctor->estate)
-		doctor_target_find_usable(doctor, false, &target);
+	doctor_repair_entry(
+	    doctor, entry, target, keeps_ca ? config_ca_file(entry->config, entry->index) : NULL);
+}
+
+void doctor_repair_mtls(
+    struct doctor *doctor, const struct doctor_entry *entry, const struct doctor_target *target)
+{
+	if (!entry->component->tool) {
+		doctor_step(doctor, "unset", CONFIG_VARIABLE);
+	} else if (is_one_of_several(entry)) {
+		begin_edit(doctor);
+		doctor_append(doctor, " --arg cert \"$(realpath -s <CERTIFICATE>)\" --arg key "
+				      "\"$(realpath -s <KEY>)\"");
+		end_edit(doctor, entry,
+		    "client_cert_hsm_tls_path: $cert, client_key_hsm_tls_path: $key");
+	} else {
+		doctor_repair_entry(
+		    doctor, entry, target, config_ca_file(entry->config, entry->index));
+		doctor_append(doctor,
+		    " --client-cert-hsm-tls-file <CERTIFICATE> --client-key-hsm-tls-file <KEY>");
+	}
+}
+
+void doctor_repair_unknown_cluster(struct doctor *doctor, const struct doctor_entry *entry)
+{
+	const bool has_cluster = entry->config && !config_is_template(entry->config) &&
+				 config_cluster_count(entry->config) == 1;
+	struct doctor_target target;
+
+	doctor_target_infer(doctor, has_cluster ? entry : NULL, false, &target);
 	if (!entry->component->tool) {
 		doctor_step(doctor, "unset", CONFIG_VARIABLE);
 	} else if (is_one_of_several(entry)) {
 		remove_entry(doctor, entry);
-	} else if (target.estate) {
-		doctor_repair_entry(doctor, entry, &target, NULL);
+	} else if (target.estate || target.choices) {
+		doctor_offer_choices(doctor, &target);
+		doctor_repair_addresses(doctor, entry, &target);
 	} else if (is_cli(entry)) {
 		if (entry->config && config_cluster_id(entry->config, 0)[0] != '\0')
 			remove_entry(doctor, entry);

@@ -133,7 +133,7 @@ static void repair(struct doctor *doctor, const struct doctor_entry *entry,
 	else
 		doctor_localhsm(doctor, "check", "--cluster-id", view->cluster_id);
 	if (finding->rule == RULE_NO_HSM && finding->command && view->cluster_certificate)
-		doctor_repair_entry(doctor, entry, target, NULL);
+		doctor_repair_addresses(doctor, entry, target);
 }
 
 /*

@@ -10,31 +10,58 @@
 
 #define CHECK "sdk3"
 
-/*
- * Adds steps that re-create the configuration. The old file is renamed first, because the configure
- * tool would otherwise keep its CA file setting.
- */
-static void repair(struct doctor *doctor, const char *path, const struct doctor_target *configured)
+/* Finds the cluster for a repair. 'entry' is NULL if the file can't be loaded. */
+static void find_target(
+    struct doctor *doctor, const struct doctor_entry *entry, struct doctor_target *target)
 {
-	const bool fits = configured && configured->estate &&
-			  configured->view.type == HSM_TYPE_HSM1_MEDIUM &&
-			  configured->view.cluster_certificate && configured->view.n_hsms > 0;
-	struct doctor_target other = {.estate = NULL};
-	const struct doctor_target *target = fits ? configured : &other;
-	char *ca_file;
+	*target = (struct doctor_target){.estate = NULL};
+	/* The file of cloudhsm_mgmt_util has one entry for each HSM. */
+	if (entry)
+		doctor_target_find(doctor, entry, target);
+	for (size_t i = 0; entry && !target->estate && i < config_cluster_count(entry->config); i++)
+		doctor_target_find(doctor, &(struct doctor_entry){NULL, entry->config, i}, target);
+	if (!target->estate) {
+		doctor_target_infer(doctor, entry, true, target);
+	} else if (target->view.type != HSM_TYPE_HSM1_MEDIUM || !target->view.cluster_certificate) {
+		/* Client SDK 3 can't use the configured cluster at all. */
+		doctor_target_done(target);
+		doctor_target_infer(doctor, NULL, true, target);
+	}
+}
 
-	if (!fits)
-		doctor_target_find_usable(doctor, true, &other);
-	doctor_rename_broken(doctor, path);
-	if (!target->estate)
+static const char *address_of(const struct cluster_view *view)
+{
+	for (size_t i = 0; i < view->n_hsms; i++) {
+		if (view->hsms[i].state == HSM_ACTIVE)
+			return view->hsms[i].eni_ip;
+	}
+	return "<HSM_IP>";
+}
+
+/*
+ * Adds steps that configure the client again. If the file is invalid or has the wrong CA file, it
+ * is renamed first, because the configure tool can't change that setting.
+ */
+static void repair(struct doctor *doctor, const char *path, const struct doctor_entry *entry)
+{
+	struct doctor_target target;
+	char *ca_file;
+	bool keeps_file;
+
+	find_target(doctor, entry, &target);
+	keeps_file = entry && doctor_target_is_trusted(entry, &target);
+	if (!keeps_file)
+		doctor_rename_broken(doctor, path);
+	if (!target.estate && !target.choices)
 		return;
-	ca_file = doctor_target_ca_file(doctor, target);
-	if (!ca_file)
-		doctor_localhsm(doctor, "join", "--cluster-id", target->view.cluster_id);
+	doctor_offer_choices(doctor, &target);
+	ca_file = doctor_target_ca_file(doctor, &target);
+	if (!keeps_file && !ca_file)
+		doctor_localhsm(doctor, "join", "--cluster-id", target.view.cluster_id);
 	doctor_program(doctor, "configure");
-	doctor_words(doctor, "-a", target->view.hsms[0].eni_ip);
+	doctor_words(doctor, "-a", address_of(&target.view));
 	free(ca_file);
-	doctor_target_done(&other);
+	doctor_target_done(&target);
 }
 
 /*
@@ -49,8 +76,8 @@ static enum doctor_result result_of(struct doctor *doctor, int rc)
 
 	if (rc != ERR_SDK3_HSM_TYPE)
 		return DOCTOR_BROKEN;
-	doctor_target_find_usable(doctor, true, &usable);
-	result = usable.estate ? DOCTOR_BROKEN : DOCTOR_WARNING;
+	doctor_target_infer(doctor, NULL, true, &usable);
+	result = usable.estate || usable.choices ? DOCTOR_BROKEN : DOCTOR_WARNING;
 	doctor_target_done(&usable);
 	return result;
 }
@@ -94,7 +121,7 @@ static bool check_server(
 		doctor_report(doctor, CHECK, result_of(doctor, rc), "%s: %s", path, error.text);
 	if (rc != ERR_HSM_DISCONNECTED || !target.estate ||
 	    !doctor_repair_unreachable(doctor, &target.view))
-		repair(doctor, path, &target);
+		repair(doctor, path, entry);
 	doctor_target_done(&target);
 	return false;
 }

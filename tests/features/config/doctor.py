@@ -289,6 +289,51 @@ class DoctorTest(LabTest):
         self.assertEqual(self.findings(), [])
         self.type(LIBRARY.format("pkcs11") + ' --cluster-id "$ID"')
 
+    def test_repair_keeps_the_cluster_and_the_ca_file(self):
+        self.start()
+        other = self.type("localhsm up").data["cluster-id"]
+        self.type(f'cp "${{CA%.crt}}-{other}.crt" own.crt; export LOCALHSM_CLIENT=$PWD/application;'
+                  "configure-cli -a 10.9.9.9 --hsm-ca-cert own.crt")
+        self.repair("cli", "doesn't exist")
+        entry = self.type('jq ".clusters[0].cluster" "$CFG"').answer
+        self.assertEqual((other, self.estate.path("own.crt")), (entry["cluster_id"], entry["hsm_ca_file"]))
+        self.type("localhsm set strict on")
+        self.repair("pkcs11", "strict mode", "warning")
+        self.type(f'{LIBRARY.format("pkcs11")} --cluster-id {other}')
+
+    def test_user_chooses_a_cluster_that_cannot_be_inferred(self):
+        for damage in ('configure-jce -a 10.9.9.9; localhsm up --clone-of "$ID"',
+                       "stranger a.crt; configure-jce -a 10.9.9.9 --hsm-ca-cert a.crt"):
+            self.start()
+            self.type(damage)
+            finding, = self.findings()
+            self.assertIn(self.env["ID"], finding["message"])
+            self.assertNotEqual(self.type(finding["command"], check=False).status, 0)
+            self.type(finding["command"].replace("<CLUSTER_ID>", self.env["ID"]))
+            self.type(LIBRARY.format("jce") + ' --cluster-id "$ID"')
+
+    def test_repair_of_one_of_several_clusters_keeps_every_setting(self):
+        self.start("mtls")
+        self.type('export FILE=${CFG/-cli.cfg/-pkcs11.cfg}; configure-pkcs11 --enable-certificate-storage;'
+                  'configure-pkcs11 add-cluster --cluster-id "$(localhsm up | jq -r \'.data."cluster-id"\')";'
+                  'cp ssl-client.key moved.key; sed -i s/ssl-client.key/moved.key/ "$FILE"')
+        before = self.type('cat "$FILE"').answer
+        self.type(STALE + ' "$FILE"')
+        for _ in before["clusters"]:
+            self.repair("pkcs11", "are stale")
+        self.type('sed -i s/moved.key/missing.key/ "$FILE"')
+        self.repair("pkcs11", "Mutual TLS")
+        self.assertEqual(before, self.type('cat "$FILE"').answer)
+
+    def test_sdk3_repair_keeps_the_cluster_and_the_settings(self):
+        self.start("hsm1")
+        address = self.type("localhsm up --hsm-type hsm1.medium").data["hsms"][0]["eni-ip"]
+        self.type(f"""configure -a {address}; sed -i '/minimum_nodes/s/1/2/' "$SDK3" """)
+        before = self.type('cat "$SDK3"').answer
+        self.type(STALE + ' "$SDK3"')
+        self.repair("sdk3", "no HSM has that address")
+        self.assertEqual(before, self.type('cat "$SDK3"').answer)
+
     def test_strict_mode_warns_about_an_unconfigured_library(self):
         self.start()
         self.type('rm "$CFG"; configure-cli --cluster-id "$ID"; localhsm set strict on')
