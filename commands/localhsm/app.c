@@ -134,6 +134,7 @@ struct lab app_lab(const struct app *app)
 	    .owner = home_client_owner(&app->host.home),
 	    .ports = &app->host.ports,
 	    .home = app->host.home.estate,
+	    .renewal = &app->renewal,
 	};
 }
 

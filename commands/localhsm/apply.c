@@ -65,7 +65,7 @@ static void conclude(struct command_context *context, const struct lab_report *r
 {
 	const struct app *app = context->app;
 
-	if (report->created + report->changed == 0)
+	if (report->created + report->changed == 0 && report->n_warnings == 0)
 		context_summarize(
 		    context, "The estate already matches the file, so nothing was changed.");
 	else
@@ -107,6 +107,8 @@ static int carry_out(struct command_context *context, const char *path, struct l
 	struct lab_report report = {0};
 	int rc = lab_apply(&lab, plan, &report, err);
 
+	if (rc == 0)
+		apply_print_problems(context, &report);
 	if (rc != 0) {
 		rc = tell_failure(path, &report, err);
 	} else if (reply) {
@@ -134,14 +136,23 @@ void apply_print_warnings(struct command_context *context, const struct lab_plan
 	lab_plan_warnings(plan, warn, context);
 }
 
+void apply_print_problems(struct command_context *context, const struct lab_report *report)
+{
+	for (size_t i = 0; i < report->n_warnings; i++)
+		warn(context, report->warnings[i]);
+}
+
 int apply_file(
     struct command_context *context, const char *path, struct reply *reply, struct error *err)
 {
 	struct app *app = context->app;
 	struct lab_plan *plan = NULL;
 	size_t before = 0;
-	int rc = lab_plan_read(path, getenv, &plan, err);
+	/* The file might name LOCALHSM_ADMIN_PASSWORD, which app_init() has wiped. */
+	int rc = app_export_password(app, err);
 
+	if (rc == 0)
+		rc = lab_plan_read(path, getenv, &plan, err);
 	if (rc == 0)
 		apply_print_warnings(context, plan);
 	/* Until here Ctrl-C ends the command at once. */
@@ -185,7 +196,7 @@ const struct command command_apply = {
     .details =
 	"A new cluster is created in the same way as with 'localhsm up', using the 'hsm-type', "
 	"'mode', 'hsms', and 'admin-password' fields. If the 'source' field names another cluster "
-	"in the file, the new cluster is created from that cluster's newest backup. If the file "
+	"in the file, the new cluster is created from a backup of that cluster. If the file "
 	"lists the same user or key in both clusters, that user or key is replicated to the new "
 	"cluster. After replicating a key, the command sets the attributes that the file "
 	"specifies for the copy. The key type and size must be the same in both clusters. The "
@@ -205,14 +216,16 @@ const struct command command_apply = {
 	"also add HSMs and share keys, but it doesn't unshare a key when you remove a user from "
 	"the key's list. You can't change an HSM type, cluster mode, user role, key type, or key "
 	"size.\n\n"
-	"To find out whether a password has changed, the command tries to log in as the user. To "
-	"log in as a user with MFA, localhsm needs the user's private key. Without that key, "
-	"localhsm can't try the password, so the user's status is 'untried'. The totals count "
-	"such users as unchanged.\n\n"
-	"If a cluster with the declared name exists but was never activated, the command deletes "
-	"it and creates it again. A re-created cluster has the status 'remade', and the totals "
-	"count it as created. If an existing cluster is missing from this host's client "
-	"configuration, the command adds it and counts it as changed.\n\n"
+	"The command compares passwords without logging in, so an outdated password in the file "
+	"can't lock a user out. If a user has MFA and localhsm lacks the user's private key, the "
+	"password is left alone, and the user's status is 'untried'. The totals count such users "
+	"as unchanged.\n\n"
+	"If a cluster with the declared name was neither activated nor restored from a backup, "
+	"the command deletes it and creates it again. A re-created cluster has the status "
+	"'remade', and the totals count it as created. No other cluster is deleted, and no key is "
+	"replaced. If an existing cluster is missing from this host's client configuration, or if "
+	"its addresses there are stale, the command updates the configuration and counts the "
+	"cluster as changed. For lost HSMs and outages, see localhsm-estate(5).\n\n"
 	"The 'networks' field declares the VPCs, subnets, and security groups that new clusters "
 	"use. The 'kms' field declares KMS keys and key stores, and the output includes their "
 	"IDs. If the file has a 'networks' or 'kms' field, you can omit the 'clusters' field. "

@@ -7,6 +7,7 @@
 struct command_context;
 struct error;
 struct lab_plan;
+struct lab_report;
 struct reply;
 
 /*
@@ -19,5 +20,7 @@ MUST_CHECK int apply_file(
 
 /* Warns about each field of the estate file that is valid but is probably a mistake. */
 void apply_print_warnings(struct command_context *context, const struct lab_plan *plan);
+/* Warns about each problem that remains after a successful lab_apply(). */
+void apply_print_problems(struct command_context *context, const struct lab_report *report);
 
 #endif

@@ -117,6 +117,8 @@ static int apply(
 	rc = lab_apply(&lab, contents->plan, &report, err);
 	if (rc != 0)
 		error_prefix(err, lab_plan_name(contents->plan_path));
+	else
+		apply_print_problems(context, &report);
 	lab_report_done(&report);
 	return rc;
 }

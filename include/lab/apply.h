@@ -99,6 +99,9 @@ struct lab_report {
 		const char *alias, *id, *arn;
 	} * kms_keys;
 	size_t n_key_stores, n_kms_keys;
+	/* The problems that remain, in the same form as the texts of lab_plan_warnings(). */
+	const char **warnings;
+	size_t n_warnings;
 };
 void lab_report_done(struct lab_report *report);
 /* lab_report_reply declares the JSON fields that lab_report_write_json() adds to an open object. */
@@ -110,8 +113,8 @@ void lab_report_write_json(
  * Creates and updates resources until they match the plan. A plan can be applied only once.
  *
  * If an existing resource differs in a way that can't be changed, returns ERR_LAB before making any
- * change. If a later step fails or is interrupted, the earlier changes are kept and are listed in
- * the report.
+ * change, except for adding HSMs to a cluster that had no reachable HSM. If a later step fails or
+ * is interrupted, the earlier changes are kept and are listed in the report.
  *
  * The caller must initialize 'report' and must free it, even after a failure.
  */

@@ -17,6 +17,7 @@ struct config;
 struct error;
 struct file_owner;
 struct ports;
+struct renewal;
 
 /*
  * The context for creating and deleting clusters. The struct doesn't own any of its pointers.
@@ -30,6 +31,7 @@ struct lab {
 	const struct ports *ports; /* Callbacks for reporting progress and detecting interrupts. */
 	/* The directory of the estate, where users' signing keys are saved. */
 	const char *home;
+	const struct renewal *renewal; /* The renewal that the command has begun, or NULL. */
 };
 
 /*
@@ -103,8 +105,8 @@ MUST_CHECK int lab_describe_cluster(struct estate *estate, const char *cluster_i
     struct estate **regional, struct cluster_view *cluster, struct error *err);
 
 /*
- * Adds HSMs to a cluster to increase their number from 'present' to 'wanted'. The HSMs are
- * distributed across Availability Zones in round-robin order.
+ * Adds HSMs to a cluster to increase their number from 'present' to 'wanted'. Each HSM is
+ * created in the Availability Zone that has the fewest working HSMs.
  */
 MUST_CHECK int lab_add_hsms(const struct lab *lab, const char *cluster_id, uint64_t present,
     uint64_t wanted, struct error *err);
@@ -146,6 +148,13 @@ MUST_CHECK int lab_enter_cluster(
  */
 MUST_CHECK int lab_join_cluster(const struct lab *lab, const struct cluster_view *cluster,
     bool *is_changed, char **ca_file, struct error *err);
+
+/*
+ * Sets entry number 'index', which must have a cluster ID, to the addresses of that cluster's HSMs.
+ * The entry keeps its other settings. The caller must save the configuration.
+ */
+MUST_CHECK int lab_update_addresses(
+    const struct lab *lab, struct config *config, size_t index, struct error *err);
 
 /*
  * Writes a cluster's CA certificate file without adding the cluster to the configuration. The file

@@ -29,6 +29,9 @@ MUST_CHECK int estate_lag_setting(
 MUST_CHECK int estate_count_poll(struct estate *estate, struct error *err);
 /* With 'lag short', finishes every pending operation. Otherwise, does nothing. */
 MUST_CHECK int estate_finish_pending(struct estate *estate, struct error *err);
+/* Synchronizes the token keys of a cluster's HSMs, without waiting for the periodic task. */
+MUST_CHECK int estate_synchronize_now(
+    struct estate *estate, const char *cluster_id, struct error *err);
 /*
  * Appends one line for each pending operation in any Region, with any lag. A line looks like
  * "CreateHsm: HSM hsm-abcdefghijk is still being created.\n".

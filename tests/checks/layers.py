@@ -34,7 +34,7 @@ LAYERS = {
     "src/api/cloudhsmv2": [],
     "src/api/kms": ["src/crypto", "src/topology", "src/kms"],
     "src/lab": WITH_JSON + ["include/lab"],
-    "src/lab/apply": ["src/lab/document"],
+    "src/lab/apply": ["src/store", "src/partition", "src/topology", "src/kms", "src/lab/document"],
     "src/lab/approve": STORAGE + ["src/partition", "src/client"],
     "src/lab/check": ["src/store", "src/partition", "src/lab/inventory"],
     "src/lab/check/output": ["src/lab/document"],

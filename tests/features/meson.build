@@ -110,8 +110,8 @@ feature_tests = {
 }
 unsanitized += [[beside_faketime, ['features/cluster/dates']], [foreign_host, ['features/strict/leniencies']]]
 feature_tests += is_sanitized ? {} : {'cluster/dates': [], 'strict/leniencies': ['thorough']}
-unsanitized += [[foreign_host, ['features/apply/known_keys']]]
-feature_tests += is_sanitized ? {} : {'apply/known_keys': []}
+unsanitized += [[foreign_host, ['features/apply/known_keys', 'features/apply/walk']]]
+feature_tests += is_sanitized ? {} : {'apply/known_keys': [], 'apply/walk': ['thorough']}
 unsanitized += [[foreign_host, ['features/drill/applications', 'features/drill/samples', 'features/drill/service',
   'features/drill/supervision']]]
 feature_tests += is_sanitized ? {} : {'drill/applications': [], 'drill/samples': ['thorough'], 'drill/service': [],
@@ -161,7 +161,7 @@ other_variables = {
 table_readers = ['check/rules']
 
 # These tests load the PKCS #11 library, so a build without that library doesn't define them.
-pkcs11_users = ['apply/known_keys', 'drill/applications', 'drill/isolation', 'drill/mutation', 'drill/samples',
+pkcs11_users = ['apply/known_keys', 'apply/walk', 'drill/applications', 'drill/isolation', 'drill/mutation', 'drill/samples',
   'drill/service', 'drill/supervision', 'drill/verdicts', 'plan/truth', 'rehearsal/guesses', 'rehearsal/verdict',
   'strict/leniencies', 'verify/verdicts']
 

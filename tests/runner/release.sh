@@ -52,6 +52,7 @@ run_seeds() (
 	check gcc $random_tests || true
 	check_with LOCALHSM_TEST_ROUNDS=100 features/verify/verdicts/exhaustive || true
 	check_with LOCALHSM_TEST_ROUNDS=200 features/check/worlds || true
+	check_with LOCALHSM_TEST_ROUNDS=200 features/apply/walk || true
 	check_with LOCALHSM_TEST_ROUNDS=500 features/migration/interference || true
 	check_with LOCALHSM_TEST_FULL_SIZE=1 features/drill/mutation || true
 	check_with LOCALHSM_TEST_FULL_SIZE=1 features/drill/mutation/exhaustive

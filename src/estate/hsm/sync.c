@@ -2,6 +2,7 @@
 #include "estate/private.h"
 
 #include "base/error.h"
+#include "localhsm/waits.h"
 #include "partition/partition.h"
 #include "store/rows/partition.h"
 #include "topology/topology.h"
@@ -85,6 +86,15 @@ int estate_synchronise(struct estate *estate, const char *cluster_id, struct err
 	}
 	free(hsms);
 	return rc;
+}
+
+int estate_synchronize_now(struct estate *estate, const char *cluster_id, struct error *err)
+{
+	const int rc = store_begin(estate->store, STORE_FLUSH, err);
+
+	if (rc != 0)
+		return rc;
+	return estate_finish(estate, estate_synchronise(estate, cluster_id, err), err);
 }
 
 /* Often is as good as once: a clock that has leapt is not followed step by step. */

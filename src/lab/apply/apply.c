@@ -6,8 +6,9 @@
  * 2. apply_find() records which resources already exist, and rejects impossible changes.
  * 3. apply_make() and apply_make_kms() create or update the resources.
  *
- * No resource is changed before the third phase. That phase also builds a report for the user,
- * which has exactly one item for each declared resource.
+ * No resource is changed before the third phase, except that a cluster without a reachable HSM gets
+ * its missing HSMs, because its contents can't be read otherwise. The third phase also builds a
+ * report for the user, which has exactly one item for each declared resource.
  */
 #include "lab/apply/make.h"
 
@@ -19,6 +20,7 @@
 #include "localhsm/waits.h"
 
 #include <assert.h>
+#include <stdarg.h>
 
 void lab_report_done(struct lab_report *report)
 {
@@ -81,6 +83,20 @@ int apply_report_item(const struct apply_job *job, const struct declared_cluster
 	return ports_check_interrupt(job->lab->ports, err);
 }
 
+void apply_warn(const struct apply_job *job, const struct place *place, const char *format, ...)
+{
+	struct lab_report *report = job->report;
+	struct error located = ERROR_INIT;
+	const char *text;
+	va_list list;
+
+	va_start(list, format);
+	(void)place_refuse(place, &located, "%s", pool_vformat(&report->pool, format, list));
+	va_end(list);
+	text = pool_text(&report->pool, located.text);
+	*POOL_ADD(&report->pool, report->warnings, report->n_warnings) = text;
+}
+
 int lab_apply(
     const struct lab *lab, struct lab_plan *plan, struct lab_report *report, struct error *err)
 {
@@ -93,8 +109,10 @@ int lab_apply(
 	if (rc == 0)
 		rc = estate_in_region(lab->estate, plan->region, &regional.estate, err);
 	if (rc == 0)
-		rc = apply_find(&regional, plan, err);
+		rc = apply_find(&job, err);
 	if (rc == 0)
 		rc = apply_make(&job, err);
-	return rc == 0 && plan->kms ? apply_make_kms(&job, err) : rc;
+	if (rc == 0 && plan->kms)
+		rc = apply_make_kms(&job, err);
+	return rc == 0 ? pool_check(&report->pool, err) : rc;
 }

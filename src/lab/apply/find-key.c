@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "localhsm/hsm-rules.h"
+#include "localhsm/key-search.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -36,6 +37,21 @@ static int check_type_and_size(
 		    " %s, and a key's size cannot be changed",
 		    size, key->type == KEY_RSA ? "bits" : "bytes");
 	return 0;
+}
+
+static int check_exponent(
+    const struct declared_key *key, const struct key_view *view, struct error *err)
+{
+	uint64_t exponent = 0;
+
+	for (size_t i = 0; i < view->public_exponent.len; i++)
+		exponent = exponent << 8 | view->public_exponent.data[i];
+	if (!key->has_exponent || exponent == key->exponent)
+		return 0;
+	return place_refuse_member(&key->place, "public-exponent", err,
+	    "the existing key has the public exponent %" PRIu64
+	    ", and a key's exponent cannot be changed",
+	    exponent);
 }
 
 static int check_material(struct connection *connection, const struct declared_key *key,
@@ -161,9 +177,12 @@ static int record_existing_key(struct connection *connection, enum hsm_type hsm,
 		    "so localhsm can't tell which key you mean");
 	half->is_there = true;
 	half->reference = view->reference;
+	key->is_partial |= view->cluster_coverage != COVERAGE_FULL;
 	rc = check_material(connection, key, view, err);
 	if (rc == 0)
 		rc = check_type_and_size(key, view, err);
+	if (rc == 0)
+		rc = check_exponent(key, view, err);
 	if (rc == 0)
 		rc = check_quorum(key, view, err);
 	if (rc == 0)
@@ -173,21 +192,27 @@ static int record_existing_key(struct connection *connection, enum hsm_type hsm,
 	return rc == 0 ? check_approval(key, half, view, err) : rc;
 }
 
-static int match_key(struct connection *connection, struct declared_cluster *cluster,
-    const struct key_view *view, struct error *err)
-{
-	int rc = 0;
+struct key_search {
+	struct connection *connection;
+	struct declared_cluster *cluster;
+	struct error *err;
+	int rc;
+};
 
-	for (size_t i = 0; rc == 0 && i < cluster->n_keys; i++) {
+static void match_key(void *context, const struct key_view *view)
+{
+	struct key_search *search = context;
+	const struct declared_cluster *cluster = search->cluster;
+
+	for (size_t i = 0; i < cluster->n_keys; i++) {
 		struct declared_key *key = &cluster->keys[i];
 
-		for (size_t j = 0; rc == 0 && j < key->n_halves; j++) {
+		for (size_t j = 0; search->rc == 0 && j < key->n_halves; j++) {
 			if (matches_declaration(cluster, key, &key->halves[j], view))
-				rc = record_existing_key(
-				    connection, cluster->type, key, &key->halves[j], view, err);
+				search->rc = record_existing_key(search->connection, cluster->type,
+				    key, &key->halves[j], view, search->err);
 		}
 	}
-	return rc;
 }
 
 static int check_pairs_are_complete(const struct declared_cluster *cluster, struct error *err)
@@ -208,16 +233,27 @@ int apply_find_keys(
     struct connection *connection, struct declared_cluster *cluster, struct error *err)
 {
 	const struct key_filter all = KEY_FILTER_INIT;
-	struct key_page page;
-	int rc;
+	struct key_search search = {connection, cluster, err, 0};
 
 	if (cluster->n_keys == 0)
 		return 0;
-	rc = key_list(connection, &all, 0, UINT64_MAX, &page, err);
-	if (rc != 0)
+	for (size_t i = 0; i < cluster->n_keys; i++) {
+		for (size_t j = 0; j < cluster->keys[i].n_halves; j++)
+			cluster->keys[i].halves[j].is_there = false;
+	}
+	/* Unlike key_list(), a search also works on a cluster that has only one HSM left. */
+	if (key_search_each(connection, &all, UINT64_MAX, match_key, &search, err) != 0)
 		return place_blame(&cluster->keys_place, NULL, err);
-	for (size_t i = 0; rc == 0 && i < page.count; i++)
-		rc = match_key(connection, cluster, &page.keys[i], err);
-	key_page_done(&page);
-	return rc == 0 ? check_pairs_are_complete(cluster, err) : rc;
+	return search.rc == 0 ? check_pairs_are_complete(cluster, err) : search.rc;
+}
+
+bool declared_key_needs_update(const struct declared_key *key)
+{
+	bool differs = false;
+
+	for (size_t i = 0; i < key->n_halves; i++)
+		differs = differs || key->halves[i].to_set != 0;
+	for (size_t i = 0; i < key->n_sharees; i++)
+		differs = differs || key->sharees[i].is_missing;
+	return differs;
 }

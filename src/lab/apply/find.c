@@ -1,17 +1,19 @@
-/* Compares the declared clusters and users with the ones that already exist. */
+/* Compares the declared clusters with the ones that already exist. */
 #include "lab/apply/find.h"
 
 #include "base/error.h"
+#include "lab/apply/client-config.h"
+#include "lab/apply/clone.h"
+#include "lab/apply/inspect.h"
 #include "lab/apply/kms.h"
 #include "lab/apply/network.h"
 #include "localhsm/client.h"
 #include "localhsm/cluster-name.h"
+#include "localhsm/config.h"
 #include "localhsm/kept-key.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include <unistd.h>
 
 /* The following functions match the declared clusters with existing clusters. */
@@ -32,59 +34,46 @@ static int check_existing_cluster(
 		return place_refuse_member(&cluster->place, "mode", err,
 		    "cluster %s is in %s mode, and a cluster's FIPS mode cannot be changed",
 		    view->cluster_id, cluster_mode_name(view->mode));
-	if (view->state != CLUSTER_ACTIVE)
+	/* A restored cluster can be UNINITIALIZED until it has an HSM. */
+	if (view->state != CLUSTER_ACTIVE && view->state != CLUSTER_UNINITIALIZED)
 		return place_refuse(&cluster->place, err,
-		    "cluster %s is in the %s state, but must be ACTIVE", view->cluster_id,
-		    cluster_state_name(view->state));
-	if (view->n_hsms > cluster->hsms)
+		    "cluster %s is in the %s state, but must be ACTIVE. To see which operations "
+		    "are "
+		    "in progress, run 'localhsm status %s'",
+		    view->cluster_id, cluster_state_name(view->state), view->cluster_id);
+	if (cluster->hsms_there > cluster->hsms)
 		return place_refuse_member(&cluster->place, "hsms", err,
-		    "cluster %s already has %zu HSMs, which is more than the file specifies. This "
+		    "cluster %s already has %" PRIu64
+		    " HSMs, which is more than the file specifies. This "
 		    "command doesn't delete HSMs",
-		    view->cluster_id, view->n_hsms);
+		    view->cluster_id, cluster->hsms_there);
 	return 0;
 }
 
 /*
- * Sets *is_unused to true if the cluster was created from a backup and has never had an HSM. Adding
- * a cluster's first HSM creates a backup, so a cluster with no HSMs and no backups of its own has
- * never had one.
+ * Sets *is_unfinished to true if a cluster was neither activated nor restored from a backup. Such a
+ * cluster contains no data, so it is safe to delete. A cluster in the INITIALIZE_IN_PROGRESS state
+ * is excluded, because its HSM can't be deleted.
  */
-static int find_unused_clone(
-    struct estate *estate, const struct cluster_view *view, bool *is_unused, struct error *err)
+static int find_unfinished(const struct lab *lab, struct declared_cluster *cluster,
+    const struct cluster_view *view, bool *is_unfinished, struct error *err)
 {
-	const char *id = view->cluster_id;
-	const struct describe_backups_request request = {.cluster_ids = &id, .n_cluster_ids = 1};
-	struct backup_view *backups = NULL;
-	char *next_token = NULL;
-	size_t count = 0;
+	struct user_facts admin;
 	int rc;
 
-	*is_unused = false;
-	if (view->source_backup_id[0] == '\0' || view->n_hsms > 0)
+	*is_unfinished =
+	    view->source_backup_id[0] == '\0' &&
+	    (view->state == CLUSTER_CREATE_IN_PROGRESS || view->state == CLUSTER_UNINITIALIZED ||
+		view->state == CLUSTER_INITIALIZED);
+	if (!*is_unfinished || cluster->topology.n_hsms == 0)
 		return 0;
-	rc = estate_describe_backups(estate, &request, &backups, &count, &next_token, err);
-	*is_unused = rc == 0 && count == 0;
-	backup_views_free(backups, count);
-	free(next_token);
+	/* With a simulated delay, a cluster stays INITIALIZED for a while after its activation. */
+	rc = inspect_user(lab, cluster, &cluster->admin, &cluster->admin.password, &admin, err);
+	*is_unfinished = admin.other_role == ROLE_UNACTIVATED_ADMIN;
 	return rc;
 }
 
-/*
- * Sets *is_unfinished to true if a cluster's setup was never completed, for example because a
- * command was interrupted. Such a cluster contains no data, so it is safe to delete. A cluster in
- * the INITIALIZE_IN_PROGRESS state is excluded, because its HSM can't be deleted.
- */
-static int find_unfinished(
-    struct estate *estate, const struct cluster_view *view, bool *is_unfinished, struct error *err)
-{
-	if (view->state == CLUSTER_ACTIVE)
-		return find_unused_clone(estate, view, is_unfinished, err);
-	*is_unfinished = view->state == CLUSTER_CREATE_IN_PROGRESS ||
-			 view->state == CLUSTER_UNINITIALIZED || view->state == CLUSTER_INITIALIZED;
-	return 0;
-}
-
-static int record_cluster(struct estate *estate, struct declared_cluster *cluster,
+static int record_cluster(const struct lab *lab, struct declared_cluster *cluster,
     const struct cluster_view *view, struct error *err)
 {
 	bool has_unfinished = cluster->unfinished_id[0] != '\0', is_unfinished = false;
@@ -95,25 +84,25 @@ static int record_cluster(struct estate *estate, struct declared_cluster *cluste
 		    "clusters %s and %s both have this Name tag",
 		    has_unfinished ? cluster->unfinished_id : cluster->cluster_id,
 		    view->cluster_id);
-	rc = find_unfinished(estate, view, &is_unfinished, err);
+	memcpy(cluster->cluster_id, view->cluster_id, sizeof(cluster->cluster_id));
+	for (size_t i = 0; i < view->n_hsms; i++)
+		cluster->hsms_there += view->hsms[i].state != HSM_DELETE_IN_PROGRESS;
+	rc = inspect_cluster(lab, cluster, err);
+	if (rc == 0)
+		rc = find_unfinished(lab, cluster, view, &is_unfinished, err);
 	if (rc != 0)
 		return rc;
 	if (is_unfinished) {
-		cluster->hsms_there = view->n_hsms;
 		memcpy(cluster->unfinished_id, view->cluster_id, sizeof(cluster->unfinished_id));
+		cluster->cluster_id[0] = '\0';
 		return 0;
 	}
-	rc = check_existing_cluster(cluster, view, err);
-	if (rc != 0)
-		return rc;
 	cluster->is_there = true;
-	cluster->hsms_there = view->n_hsms;
-	memcpy(cluster->cluster_id, view->cluster_id, sizeof(cluster->cluster_id));
-	return 0;
+	return check_existing_cluster(cluster, view, err);
 }
 
 struct search {
-	struct estate *estate;
+	const struct lab *lab;
 	struct lab_plan *plan;
 };
 
@@ -125,7 +114,7 @@ static int match_cluster(void *context, const struct cluster_view *view, struct 
 
 	for (size_t i = 0; rc == 0 && i < plan->n_clusters && !is_deleted(view); i++) {
 		if (strcmp(cluster_name_in(view->tags, view->n_tags), plan->clusters[i].name) == 0)
-			rc = record_cluster(search->estate, &plan->clusters[i], view, err);
+			rc = record_cluster(search->lab, &plan->clusters[i], view, err);
 	}
 	return rc;
 }
@@ -159,76 +148,7 @@ static int check_other_regions(
 	return rc;
 }
 
-/* The following functions compare the declared users with the existing users. */
-
-static int match_user(const struct user_view *view, struct declared_user *user, struct error *err)
-{
-	if (strcasecmp(view->username, user->username) != 0)
-		return 0;
-	if (view->role != user->role)
-		return place_refuse_member(&user->place, "role", err,
-		    "user %s has the role %s, and a user's role cannot be changed", user->username,
-		    user_role_name(view->role));
-	/*
-	 * Treat a user who is missing from some HSMs as new. Creating the user again repairs those
-	 * HSMs.
-	 */
-	user->is_there = view->cluster_coverage == COVERAGE_FULL;
-	user->has_other_password = view->locked != USER_UNLOCKED;
-	user->is_registered = view->quorum != STRATEGY_NONE;
-	user->has_mfa = view->mfa != STRATEGY_NONE;
-	return 0;
-}
-
-static int find_users(
-    struct connection *connection, struct declared_cluster *cluster, struct error *err)
-{
-	struct user_view *views = NULL;
-	size_t count = 0;
-	int rc = user_list(connection, &views, &count, err);
-
-	if (rc != 0)
-		return rc;
-	for (size_t i = 0; rc == 0 && i < count; i++) {
-		rc = match_user(&views[i], &cluster->admin, err);
-		for (size_t j = 0; rc == 0 && j < cluster->n_users; j++)
-			rc = match_user(&views[i], &cluster->users[j], err);
-	}
-	free(views);
-	return rc;
-}
-
-/*
- * Tests the declared password by logging in as the user. For a user with MFA, the test also
- * requires the user's private key.
- */
-static int test_password(
-    const char *home, struct connection *connection, struct declared_user *user, struct error *err)
-{
-	int rc;
-
-	/*
-	 * If KMS manages the user's password, don't test or reset it. A failed login would count
-	 * toward a lockout, and a new password would prevent KMS from logging in.
-	 */
-	if (user->is_left_to_kms) {
-		user->is_untried = !user->is_there || user->has_other_password;
-		user->is_there = true;
-		user->has_other_password = false;
-		return 0;
-	}
-	if (!user->is_there || user->has_other_password)
-		return 0;
-	rc = kept_key_login(connection, home, user->username, user->role, &user->password, err);
-	if (rc == 0)
-		return client_logout(connection, err);
-	user->has_other_password = rc == ERR_CREDENTIALS;
-	user->is_untried = rc == ERR_MFA_REQUIRED;
-	if (rc != ERR_CREDENTIALS && rc != ERR_MFA_REQUIRED)
-		return place_blame(&user->place, NULL, err);
-	error_clear(err);
-	return 0;
-}
+/* The following functions look up the users and keys in a cluster. */
 
 /*
  * Rejects two kinds of changes that 'localhsm apply' can't make:
@@ -244,14 +164,21 @@ static int check_required_approvals(const struct declared_cluster *cluster, stru
 	for (size_t i = 0; users > QUORUM_OFF && i < cluster->n_users; i++) {
 		const struct declared_user *user = &cluster->users[i];
 
-		if (!user->is_there || user->has_other_password)
+		if (user->missing_on != 0 || user->has_other_password)
 			return place_refuse(&user->place, err,
 			    "creating or changing a user in cluster %s requires approval from %u "
 			    "admins" APPROVAL_ADVICE,
 			    cluster->cluster_id, users);
 	}
 	for (enum quorum_service i = 0; values > QUORUM_OFF && i < QUORUM_VALUES; i++) {
-		if (cluster->quorum[i] != 0 && cluster->quorum[i] != cluster->quorum_there[i])
+		if (cluster->other_quorum_on[i] != 0 &&
+		    cluster->quorum[i] == cluster->quorum_there[i])
+			return place_refuse_member(&quorum, quorum_service_name(i), err,
+			    "HSM %s has a lower quorum value, and changing it requires approval "
+			    "from %u admins" CHECK_ADVICE,
+			    inspect_first_hsm(&cluster->topology, cluster->other_quorum_on[i]),
+			    values, cluster->cluster_id);
+		if (cluster->other_quorum_on[i] != 0)
 			return place_refuse_member(&quorum, quorum_service_name(i), err,
 			    "the current quorum value is %u, and changing it requires approval "
 			    "from %u admins" APPROVAL_ADVICE,
@@ -269,41 +196,51 @@ static int check_required_approvals(const struct declared_cluster *cluster, stru
 	return 0;
 }
 
-/* The following functions look up the users and keys in a cluster. */
-
-static int find_as_admin(const char *home, struct connection *connection,
+static int find_as_admin(const struct lab *lab, struct client *client,
     struct declared_cluster *cluster, struct error *err)
 {
-	int rc =
-	    kept_key_login(connection, home, "admin", ROLE_ADMIN, &cluster->admin.password, err);
+	struct connection *connection = NULL;
+	int rc;
 
-	if (rc == ERR_CREDENTIALS)
-		return place_refuse_member(&cluster->place, "admin-password", err,
-		    "this password doesn't match the password of the admin user in cluster %s",
-		    cluster->cluster_id);
-	if (rc != 0)
+	if (client_connect(client, cluster->cluster_id, &connection, err) != 0)
+		return place_blame(&cluster->place, NULL, err);
+	if (kept_key_login(
+		connection, lab->home, "admin", ROLE_ADMIN, &cluster->admin.password, err) != 0)
 		return place_blame(&cluster->place, "admin-password", err);
 	rc = apply_find_keys(connection, cluster, err);
 	return rc == 0 ? client_logout(connection, err) : rc;
 }
 
-int apply_find_contents(
-    const char *home, struct client *client, struct declared_cluster *cluster, struct error *err)
+static int check_hsms_for_keys(
+    const struct declared_cluster *cluster, size_t needed, struct error *err)
 {
-	struct connection *connection = NULL;
-	struct quorum_values quorum;
-	int rc = client_connect(client, cluster->cluster_id, &connection, err);
+	if (cluster->n_keys == 0 || cluster->hsms >= needed)
+		return 0;
+	return place_refuse_member(&cluster->place, "hsms", err,
+	    "a cluster with keys needs at least two HSMs to pass the client's key "
+	    "availability check");
+}
 
+int apply_find_contents(
+    const struct apply_job *job, struct declared_cluster *cluster, struct error *err)
+{
+	const struct lab *lab = job->lab;
+	const size_t entry = config_find_cluster(lab->config, cluster->cluster_id);
+	struct client *client = NULL;
+	int rc;
+
+	cluster->hsms_for_keys =
+	    config_key_availability_check(lab->config, entry) ? LAB_HSMS_DEFAULT : 1;
+	rc = check_hsms_for_keys(cluster, cluster->hsms_for_keys, err);
 	if (rc == 0)
-		rc = quorum_get_values(connection, &quorum, err);
-	if (rc != 0)
-		return place_blame(&cluster->place, NULL, err);
-	memcpy(cluster->quorum_there, quorum.values, sizeof(cluster->quorum_there));
-	rc = find_users(connection, cluster, err);
+		rc = apply_find_users(job, cluster, err);
 	if (rc == 0)
-		rc = find_as_admin(home, connection, cluster, err);
-	for (size_t i = 0; rc == 0 && i < cluster->n_users; i++)
-		rc = test_password(home, connection, &cluster->users[i], err);
+		rc = client_new(estate_store(lab->estate), lab->config, lab->ports, &client, err);
+	if (rc == 0)
+		rc = find_as_admin(lab, client, cluster, err);
+	client_free(client);
+	if (rc == 0)
+		rc = apply_check_outage(lab, cluster, err);
 	return rc == 0 ? check_required_approvals(cluster, err) : rc;
 }
 
@@ -336,11 +273,7 @@ static int check_new_cluster(
 			    "Add admins to the 'users' field",
 			    cluster->quorum[i], admins);
 	}
-	if (cluster->n_keys > 0 && cluster->hsms < 2)
-		return place_refuse_member(&cluster->place, "hsms", err,
-		    "a cluster with keys needs at least two HSMs to pass the client's key "
-		    "availability check");
-	return 0;
+	return check_hsms_for_keys(cluster, LAB_HSMS_DEFAULT, err);
 }
 
 /* The following functions check the service quotas. */
@@ -403,24 +336,63 @@ static int check_quotas(const struct lab *lab, const struct lab_plan *plan, stru
 	return rc;
 }
 
-/* The following functions add existing clusters to the client configuration. */
+/* The following functions connect to the existing clusters. */
 
-static int configure_existing_clusters(
-    const struct lab *lab, struct lab_plan *plan, struct error *err)
+static bool is_readable(const struct declared_cluster *cluster)
 {
+	return inspect_reachable(&cluster->topology) != 0;
+}
+
+static int read_cluster(
+    const struct apply_job *job, struct declared_cluster *cluster, struct error *err)
+{
+	if (cluster->topology.n_hsms == 0)
+		return place_refuse(&cluster->place, err,
+		    "cluster %s can't be read, because its HSMs are still being created. Wait "
+		    "until they are ACTIVE",
+		    cluster->name);
+	if (!is_readable(cluster))
+		return place_refuse(&cluster->place, err,
+		    "cluster %s can't be read, because none of its HSMs is reachable" FAULT_ADVICE,
+		    cluster->name, cluster->cluster_id);
+	if (apply_has_outage(cluster))
+		apply_warn(job, &cluster->place,
+		    "HSM %s is unreachable, so clients can't use it, and its keys weren't "
+		    "checked" FAULT_ADVICE,
+		    inspect_first_hsm(&cluster->topology, ~inspect_reachable(&cluster->topology)),
+		    cluster->cluster_id);
+	if (apply_configure_cli(job->lab, cluster, err) != 0)
+		return place_blame(&cluster->place, NULL, err);
+	return apply_find_contents(job, cluster, err);
+}
+
+static bool needs_hsms_first(const struct declared_cluster *cluster)
+{
+	return cluster->is_there && !is_readable(cluster) && cluster->hsms_there < cluster->hsms;
+}
+
+static int read_clusters(const struct apply_job *job, struct error *err)
+{
+	const struct lab_plan *plan = job->plan;
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && i < plan->n_clusters; i++) {
-		struct declared_cluster *cluster = &plan->clusters[i];
-
-		if (cluster->is_there &&
-		    lab_enter_cluster(lab, cluster->cluster_id, &cluster->ca_file, err) != 0)
-			rc = place_blame(&cluster->place, NULL, err);
+		if (plan->clusters[i].is_there && !needs_hsms_first(&plan->clusters[i]))
+			rc = read_cluster(job, &plan->clusters[i], err);
 	}
+	for (size_t i = 0; rc == 0 && i < plan->n_clusters; i++) {
+		if (!needs_hsms_first(&plan->clusters[i]))
+			continue;
+		rc = apply_add_hsms(job, &plan->clusters[i], err);
+		if (rc == 0)
+			rc = read_cluster(job, &plan->clusters[i], err);
+	}
+	for (size_t i = 0; rc == 0 && i < plan->n_clusters; i++)
+		rc = apply_check_clone(job, &plan->clusters[i], err);
 	return rc;
 }
 
-/* Deletes the new CA files after a failure. No saved configuration refers to them yet. */
+/* Deletes the new CA files after a failure. */
 static void remove_new_ca_files(const struct lab_plan *plan)
 {
 	for (size_t i = 0; i < plan->n_clusters; i++) {
@@ -429,10 +401,11 @@ static void remove_new_ca_files(const struct lab_plan *plan)
 	}
 }
 
-int apply_find(const struct lab *lab, struct lab_plan *plan, struct error *err)
+int apply_find(const struct apply_job *job, struct error *err)
 {
-	struct search search = {lab->estate, plan};
-	struct client *client = NULL;
+	const struct lab *lab = job->lab;
+	struct lab_plan *plan = job->plan;
+	struct search search = {lab, plan};
 	int rc = estate_each_cluster(lab->estate, match_cluster, &search, err);
 
 	if (rc == 0 && !plan->has_region)
@@ -448,14 +421,7 @@ int apply_find(const struct lab *lab, struct lab_plan *plan, struct error *err)
 	if (rc == 0 && plan->kms)
 		rc = apply_find_kms(lab, plan, err);
 	if (rc == 0)
-		rc = configure_existing_clusters(lab, plan, err);
-	if (rc == 0)
-		rc = client_new(estate_store(lab->estate), lab->config, lab->ports, &client, err);
-	for (size_t i = 0; rc == 0 && i < plan->n_clusters; i++) {
-		if (plan->clusters[i].is_there)
-			rc = apply_find_contents(lab->home, client, &plan->clusters[i], err);
-	}
-	client_free(client);
+		rc = read_clusters(job, err);
 	if (rc != 0)
 		remove_new_ca_files(plan);
 	return rc;

@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "lab/apply/inspect.h"
 
 /* The following functions look up existing key stores. */
 
@@ -11,7 +12,9 @@ static int record_store(struct declared_store *store, const struct json *found, 
 	if (!apply_field_equals(found, "CloudHsmClusterId", store->cluster->cluster_id))
 		return place_refuse_member(&store->place, "cluster", err,
 		    "the key store %s already exists and uses a different cluster, %s. This "
-		    "command can't move a key store to another cluster",
+		    "command can't move a key store to another cluster. If you restored that "
+		    "cluster from a backup, disconnect the key store, and move it with 'localhsm "
+		    "kms update-custom-key-store'",
 		    store->name, json_text(found, "CloudHsmClusterId"));
 	apply_copy_field(found, "CustomKeyStoreId", store->id);
 	store->is_connected = apply_field_equals(found, "ConnectionState", "CONNECTED");
@@ -114,14 +117,14 @@ static int try_connect(struct estate *estate, const struct declared_store *store
 	return rc;
 }
 
-static bool must_connect(const struct declared_store *store)
+bool apply_must_connect(const struct declared_store *store)
 {
 	return !store->is_connected && (store->connected || store->has_new_keys);
 }
 
-/* The following functions perform a dry run, which detects errors before anything is changed. */
+/* The following functions detect problems before anything is changed. */
 
-static int dry_run_new_store(struct estate *estate, const struct lab_plan *plan,
+int apply_dry_run_store(struct estate *estate, const struct lab_plan *plan,
     const struct declared_store *store, struct error *err)
 {
 	const struct kms_request check_name = {"DescribeCustomKeyStores", &store->place, "name",
@@ -136,35 +139,38 @@ static int dry_run_new_store(struct estate *estate, const struct lab_plan *plan,
 	 */
 	while (!cluster->is_there && cluster->source != PLAN_NONE)
 		cluster = &plan->clusters[cluster->source];
-	if (rc != 0 || !cluster->is_there)
+	if (rc != 0 || !cluster->is_there || cluster->topology.state != CLUSTER_ACTIVE)
 		return rc;
 	return create(estate, store, cluster->cluster_id,
 	    needs_more_hsms ? ERR_KMS_CLUSTER_HSMS : 0, NULL, err);
 }
 
-int apply_dry_run_store(struct estate *estate, const struct lab_plan *plan,
-    const struct declared_store *store, struct error *err)
+int apply_find_kms_user(const struct lab *lab, struct declared_store *store, struct error *err)
 {
-	char failure[PLAN_KMS_NAME_SIZE] = "";
-	int rc = 0;
+	const uint32_t reachable = inspect_reachable(&store->cluster->topology);
+	struct declared_user *user = store->user;
+	struct secret password = SECRET_INIT;
+	struct user_facts facts;
+	bool can_log_in;
+	int rc;
 
 	if (store->id[0] == '\0')
-		return dry_run_new_store(estate, plan, store, err);
-	if (must_connect(store)) {
-		rc = try_connect(estate, store, NULL, failure, err);
-		/*
-		 * Disconnect the key store, so that KMS isn't left logged in to the HSMs after the
-		 * dry run is rolled back.
-		 */
-		if (rc == 0)
-			rc = apply_disconnect_store(estate, store, err);
+		return 0;
+	rc = inspect_kms_password(lab, store->id, &password, err);
+	if (rc == 0)
+		rc = inspect_user(lab, store->cluster, user, &password, &facts, err);
+	secret_done(&password);
+	if (rc != 0)
+		return rc;
+	can_log_in = ((facts.missing | facts.locked | facts.other_password) & reachable) == 0;
+	if (can_log_in || (!store->connected && !store->has_new_keys)) {
+		user->is_left_to_kms = true;
+		user->is_untried = (facts.missing | facts.locked) != 0;
+	} else if (store->is_connected) {
+		store->is_connected = false;
+		store->needs_reset = true;
 	}
-	/*
-	 * KMS manages the kmsuser password, so 'localhsm apply' normally doesn't test or reset it.
-	 * However, if the key store failed to connect, the password must be reset later.
-	 */
-	store->user->is_left_to_kms = failure[0] == '\0';
-	return rc;
+	return 0;
 }
 
 /* The following functions create and connect a key store. */
@@ -197,5 +203,5 @@ int apply_open_store(struct estate *estate, struct declared_store *store, struct
 	} else if (store->needs_reset || store->is_connected != store->connected) {
 		store->action = LAB_CHANGED;
 	}
-	return rc == 0 && must_connect(store) ? connect_store(estate, store, err) : rc;
+	return rc == 0 && apply_must_connect(store) ? connect_store(estate, store, err) : rc;
 }

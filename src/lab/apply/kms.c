@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "base/ports.h"
+#include "lab/apply/inspect.h"
 
 #include <string.h>
 
@@ -79,8 +80,10 @@ int apply_find_kms(const struct lab *lab, struct lab_plan *plan, struct error *e
 		rc = estate_bundle_begin(lab->estate, err);
 	if (rc != 0)
 		return rc;
-	for (size_t i = 0; rc == 0 && i < kms->n_stores; i++)
-		rc = apply_dry_run_store(lab->estate, plan, &kms->stores[i], err);
+	for (size_t i = 0; rc == 0 && i < kms->n_stores; i++) {
+		if (kms->stores[i].id[0] == '\0')
+			rc = apply_dry_run_store(lab->estate, plan, &kms->stores[i], err);
+	}
 	estate_bundle_undo(lab->estate);
 	return rc;
 }
@@ -102,6 +105,22 @@ static int open_store(const struct apply_job *job, struct declared_store *store,
 	    job, store->cluster, LAB_KEY_STORE, store->name, store->action, err);
 }
 
+/* Warns about a key in a key store if its key material is no longer in the cluster. */
+static int check_backing_key(
+    const struct apply_job *job, const struct declared_kms_key *key, struct error *err)
+{
+	bool found = false;
+	const int rc = inspect_backing_key(job->lab, key->store->cluster, key->id, &found, err);
+
+	if (rc == 0 && !found)
+		apply_warn(job, &key->place,
+		    "the KMS key %s can't be used, because cluster %s no longer has its key "
+		    "material. "
+		    "Only a backup or a clone of the cluster might still have that material",
+		    key->id, key->store->cluster->name);
+	return rc;
+}
+
 static int ensure_key(const struct apply_job *job, struct declared_kms_key *key, struct error *err)
 {
 	const char *alias = key->aliases ? json_string(json_first(key->aliases)) : NULL;
@@ -117,6 +136,8 @@ static int ensure_key(const struct apply_job *job, struct declared_kms_key *key,
 		if (rc != 0)
 			return rc;
 	}
+	if (key->store && key->action != LAB_CREATED && check_backing_key(job, key, err) != 0)
+		return (int)err->code;
 	report->kms_keys[report->n_kms_keys++] = (struct lab_kms_key){alias, key->id, key->arn};
 	return apply_report_item(job, key->store ? key->store->cluster : NULL, LAB_KMS_KEY,
 	    alias ? alias : key->id, key->action, err);

@@ -80,10 +80,18 @@ MUST_CHECK int apply_make_kms(const struct apply_job *job, struct error *err);
 MUST_CHECK int apply_find_stores(
     struct estate *estate, struct declared_kms *kms, struct error *err);
 /*
- * Checks that a custom key store can be created or connected. Call this in a transaction that will
- * be rolled back. Check the declared KMS keys first, because that step sets store->has_new_keys,
- * which this function reads.
+ * Returns true if the key store must be connected. Check the declared KMS keys first, because that
+ * step sets store->has_new_keys.
  */
+bool apply_must_connect(const struct declared_store *store);
+/*
+ * Decides whether kmsuser is left to KMS. If KMS needs that user but couldn't log in, the user is
+ * repaired like any other, and the key store is connected again.
+ */
+MUST_CHECK int apply_find_kms_user(
+    const struct lab *lab, struct declared_store *store, struct error *err);
+/* Checks that a missing key store can be created. Call this in a transaction that will be rolled
+ * back. */
 MUST_CHECK int apply_dry_run_store(struct estate *estate, const struct lab_plan *plan,
     const struct declared_store *store, struct error *err);
 /*

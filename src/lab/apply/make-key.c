@@ -3,9 +3,69 @@
 
 #include "base/error.h"
 #include "lab/apply/find.h"
+#include "lab/apply/inspect.h"
 #include "localhsm/client.h"
 #include "localhsm/kept-key.h"
 #include "localhsm/key-numbers.h"
+#include "localhsm/waits.h"
+
+/* The following functions copy existing keys to the HSMs that lack them. */
+
+/* Gets the mask of the reachable HSMs that lack an existing key. */
+static int find_gaps(
+    const struct target *target, const struct declared_key *key, uint32_t *gaps, struct error *err)
+{
+	uint32_t holders = UINT32_MAX;
+	const int rc = key->is_partial ? inspect_key_holders(
+					     target->job->lab, target->cluster, key, &holders, err)
+				       : 0;
+
+	*gaps = inspect_reachable(&target->cluster->topology) & ~holders;
+	return rc;
+}
+
+/* Reports a key that is still missing on some HSMs. That is an error if clients can't use the key.
+ */
+static int check_coverage(const struct target *target, struct declared_key *key, struct error *err)
+{
+	const struct declared_cluster *cluster = target->cluster;
+	uint32_t gaps = 0;
+	const int rc = find_gaps(target, key, &gaps, err);
+
+	if (rc != 0 || gaps == 0)
+		return rc;
+	key->is_synchronized = false;
+	if (cluster->topology.n_hsms - inspect_count(gaps) < cluster->hsms_for_keys)
+		return place_refuse(&key->place, err,
+		    "clients can't use this key, because HSM %s lacks it, and the cluster doesn't "
+		    "copy it there" CHECK_ADVICE,
+		    inspect_first_hsm(&cluster->topology, gaps), cluster->cluster_id);
+	apply_warn(target->job, &key->place,
+	    "HSM %s lacks this key, and the cluster doesn't copy it there" CHECK_ADVICE,
+	    inspect_first_hsm(&cluster->topology, gaps), cluster->cluster_id);
+	return 0;
+}
+
+int apply_synchronize_keys(const struct target *target, struct error *err)
+{
+	struct declared_cluster *cluster = target->cluster;
+	bool has_gaps = false;
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < cluster->n_keys; i++) {
+		uint32_t gaps = 0;
+
+		rc = find_gaps(target, &cluster->keys[i], &gaps, err);
+		cluster->keys[i].is_synchronized = gaps != 0;
+		has_gaps |= gaps != 0;
+	}
+	if (rc != 0 || !has_gaps)
+		return rc;
+	rc = estate_synchronize_now(target->job->lab->estate, cluster->cluster_id, err);
+	for (size_t i = 0; rc == 0 && i < cluster->n_keys; i++)
+		rc = check_coverage(target, &cluster->keys[i], err);
+	return rc == 0 ? apply_find_keys(target->connection, cluster, err) : rc;
+}
 
 /* The following functions replicate keys from a source cluster to its clone. */
 
@@ -32,21 +92,6 @@ static int copy_key(
 	return estate_bundle_end(estate, rc, err);
 }
 
-/*
- * Looks up the cluster's keys again, after keys were copied to it from its source cluster. A copy
- * has the original key's attributes, which may differ from the declared attributes.
- */
-static int find_again(const struct target *target, struct error *err)
-{
-	struct declared_cluster *cluster = target->cluster;
-
-	for (size_t i = 0; i < cluster->n_keys; i++) {
-		for (size_t j = 0; j < cluster->keys[i].n_halves; j++)
-			cluster->keys[i].halves[j].is_there = false;
-	}
-	return apply_find_keys(target->connection, cluster, err);
-}
-
 int apply_copy_keys(const struct target *target, struct error *err)
 {
 	bool has_copied = false;
@@ -68,7 +113,8 @@ int apply_copy_keys(const struct target *target, struct error *err)
 		target->job->report->created++;
 		has_copied = true;
 	}
-	return rc == 0 && has_copied ? find_again(target, err) : rc;
+	/* A copy has the original key's attributes, which may differ from the declared ones. */
+	return has_copied ? apply_find_keys(target->connection, target->cluster, err) : 0;
 }
 
 /* The following functions generate or import new keys. */
@@ -152,17 +198,6 @@ static int create_key(const struct target *target, struct declared_key *key, str
 
 /* The following functions update existing keys. */
 
-static bool needs_update(const struct declared_key *key)
-{
-	bool differs = false;
-
-	for (size_t i = 0; i < key->n_halves; i++)
-		differs = differs || key->halves[i].to_set != 0;
-	for (size_t i = 0; i < key->n_sharees; i++)
-		differs = differs || key->sharees[i].is_missing;
-	return differs;
-}
-
 static int set_attributes(struct connection *connection, const struct declared_half *half,
     bool modifiable, struct error *err)
 {
@@ -220,9 +255,11 @@ static int ensure_key(const struct target *target, struct declared_key *key, str
 	if (!key->halves[0].is_there) {
 		rc = create_key(target, key, err);
 		action = LAB_CREATED;
-	} else if (needs_update(key)) {
+	} else if (declared_key_needs_update(key)) {
 		rc = change_key(target, key, err);
 		action = key->is_copied ? LAB_CREATED : LAB_CHANGED;
+	} else if (key->is_synchronized) {
+		action = LAB_CHANGED;
 	}
 	if (rc != 0)
 		return place_blame(&key->place, NULL, err);
@@ -238,7 +275,8 @@ static bool has_work(const struct declared_cluster *cluster, size_t owner)
 	for (size_t i = 0; i < cluster->n_keys; i++) {
 		const struct declared_key *key = &cluster->keys[i];
 
-		if (key->owner == owner && (!key->halves[0].is_there || needs_update(key)))
+		if (key->owner == owner &&
+		    (!key->halves[0].is_there || declared_key_needs_update(key)))
 			return true;
 	}
 	return false;

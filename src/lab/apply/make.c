@@ -5,39 +5,19 @@
 #include "lab/apply/make.h"
 
 #include "base/error.h"
+#include "lab/apply/client-config.h"
+#include "lab/apply/clone.h"
 #include "lab/apply/find.h"
+#include "lab/apply/inspect.h"
+#include "lab/apply/kms.h"
 #include "lab/apply/network.h"
 #include "localhsm/client.h"
 #include "localhsm/config.h"
 #include "localhsm/kept-key.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 /* The following functions create clusters and add HSMs. */
-
-/* Finds the ID of the newest READY backup of the cluster 'source'. */
-static int find_backup(const struct lab *lab, const struct declared_cluster *source,
-    char backup_id[RESOURCE_ID_MAX + 1], struct error *err)
-{
-	const char *id = source->cluster_id, *ready = backup_state_name(BACKUP_READY);
-	const struct describe_backups_request request = {
-	    .cluster_ids = &id, .n_cluster_ids = 1, .states = &ready, .n_states = 1};
-	struct backup_view *backups = NULL;
-	char *token = NULL;
-	size_t count = 0;
-	int rc = estate_describe_backups(lab->estate, &request, &backups, &count, &token, err);
-
-	if (rc != 0)
-		return rc;
-	if (count > 0)
-		memcpy(backup_id, backups[0].backup_id, sizeof(backups[0].backup_id));
-	else
-		rc = error_raisef(err, ERR_LAB, "there is no backup of cluster %s", source->name);
-	backup_views_free(backups, count);
-	free(token);
-	return rc;
-}
 
 static int create_cluster(
     const struct apply_job *job, struct declared_cluster *cluster, struct error *err)
@@ -55,37 +35,55 @@ static int create_cluster(
 	int rc = 0;
 
 	if (cluster->source != PLAN_NONE) {
-		rc = find_backup(job->lab, &job->plan->clusters[cluster->source], backup_id, err);
-		request.source_backup_id = backup_id;
+		rc = apply_choose_backup(job, cluster, backup_id, err);
+		if (backup_id[0] != '\0')
+			request.source_backup_id = backup_id;
+		else
+			request.source_cluster_id = job->plan->clusters[cluster->source].cluster_id;
 	}
 	if (rc == 0)
 		rc = lab_make_cluster(job->lab, &request, &view, err);
 	if (rc != 0)
-		return rc;
+		return place_blame(&cluster->place, NULL, err);
 	memcpy(cluster->cluster_id, view.cluster_id, sizeof(cluster->cluster_id));
 	cluster_view_done(&view);
-	return 0;
+	job->report->created++;
+	return inspect_cluster(job->lab, cluster, err);
 }
 
-/*
- * Saves the client configuration if apply_find() added existing clusters to it. These clusters are
- * counted as changed immediately, so that the final report includes them even if a later step
- * fails.
- */
-static int save_added_clusters(const struct apply_job *job, struct error *err)
+/* Counts an existing cluster as changed now, so that it is included even if a later step fails. */
+static void count_change(const struct apply_job *job, struct declared_cluster *cluster)
 {
-	const struct lab_plan *plan = job->plan;
-	size_t added = 0;
-	int rc;
+	job->report->changed += !cluster->is_counted;
+	cluster->is_counted = true;
+}
 
-	for (size_t i = 0; i < plan->n_clusters; i++)
-		added += plan->clusters[i].ca_file != NULL;
-	if (added == 0)
+int apply_add_hsms(const struct apply_job *job, struct declared_cluster *cluster, struct error *err)
+{
+	if (cluster->hsms_there >= cluster->hsms)
 		return 0;
-	rc = config_save(job->lab->config, job->lab->owner, err);
-	if (rc == 0)
-		job->report->changed = added;
-	return rc;
+	if (lab_add_hsms(job->lab, cluster->cluster_id, cluster->hsms_there, cluster->hsms, err) !=
+	    0)
+		return place_blame(&cluster->place, NULL, err);
+	cluster->hsms_there = cluster->hsms;
+	count_change(job, cluster);
+	return inspect_cluster(job->lab, cluster, err);
+}
+
+/* Saves the client configuration if apply_find() changed it. */
+static int save_config(const struct apply_job *job, struct error *err)
+{
+	bool is_saved = false;
+
+	for (size_t i = 0; i < job->plan->n_clusters; i++) {
+		if (!job->plan->clusters[i].is_reconfigured)
+			continue;
+		if (!is_saved && config_save(job->lab->config, job->lab->owner, err) != 0)
+			return (int)err->code;
+		is_saved = true;
+		count_change(job, &job->plan->clusters[i]);
+	}
+	return 0;
 }
 
 /*
@@ -109,33 +107,22 @@ static int remove_unfinished(const struct apply_job *job, struct error *err)
 static int ensure_cluster(
     const struct apply_job *job, struct declared_cluster *cluster, struct error *err)
 {
-	enum lab_action action = cluster->ca_file ? LAB_CHANGED : LAB_UNCHANGED;
+	enum lab_action action = cluster->unfinished_id[0] != '\0' ? LAB_REMADE : LAB_CREATED;
 	bool is_reconfigured = false;
-	int rc = 0;
+	const int rc = cluster->is_there ? apply_add_hsms(job, cluster, err)
+					 : create_cluster(job, cluster, err);
 
-	if (!cluster->is_there) {
-		action = cluster->unfinished_id[0] != '\0' ? LAB_REMADE : LAB_CREATED;
-		rc = create_cluster(job, cluster, err);
-	} else if (cluster->hsms_there < cluster->hsms) {
-		rc = lab_add_hsms(
-		    job->lab, cluster->cluster_id, cluster->hsms_there, cluster->hsms, err);
-		action = LAB_CHANGED;
-	}
 	if (rc != 0)
+		return rc;
+	if (apply_configure_libraries(job, cluster, &is_reconfigured, err) != 0)
 		return place_blame(&cluster->place, NULL, err);
-	rc = apply_set_certificate_storage(job->lab, cluster, &is_reconfigured, err);
-	if (rc != 0) {
-		/*
-		 * The error message will say how many resources were created or changed before the
-		 * failure. Count this cluster if it was just created or if HSMs were added to it.
-		 */
-		job->report->created += !cluster->is_there;
-		job->report->changed += action == LAB_CHANGED && !cluster->ca_file;
+	if (apply_set_certificate_storage(job, cluster, &is_reconfigured, err) != 0)
 		return place_blame(&cluster->place, "certificate-storage", err);
-	}
-	if (is_reconfigured && action == LAB_UNCHANGED)
-		action = LAB_CHANGED;
-	job->report->changed -= cluster->ca_file != NULL;
+	if (cluster->is_there)
+		action = cluster->is_counted || is_reconfigured ? LAB_CHANGED : LAB_UNCHANGED;
+	/* apply_report_item() counts the cluster again. */
+	job->report->created -= !cluster->is_there;
+	job->report->changed -= cluster->is_counted;
 	return apply_report_item(job, cluster, LAB_CLUSTER, cluster->name, action, err);
 }
 
@@ -148,22 +135,6 @@ static int login_admin(const struct apply_job *job, struct connection *connectio
 	    connection, job->lab->home, "admin", ROLE_ADMIN, &cluster->admin.password, err);
 
 	return rc == 0 ? 0 : place_blame(&cluster->place, "admin-password", err);
-}
-
-/*
- * Returns true if the user must register a signing key for quorum approval or MFA. A password
- * change removes the quorum signing key of a user who has MFA, so such a user must register again.
- */
-static bool needs_signing_key(
-    const struct declared_cluster *cluster, const struct declared_user *user)
-{
-	bool approves = user->quorum || user->mfa;
-
-	for (enum quorum_service i = 0; user->role == ROLE_ADMIN && i < QUORUM_VALUES; i++)
-		approves = approves || cluster->quorum[i] > cluster->quorum_there[i];
-	return (approves &&
-		   (!user->is_registered || (user->has_mfa && user->has_other_password))) ||
-	       (user->mfa && !user->has_mfa);
 }
 
 /*
@@ -206,7 +177,8 @@ static int create_user(
 {
 	struct user_view view;
 
-	if (source_has_user(target, user))
+	if (!user->is_there && source_has_user(target, user) &&
+	    apply_are_related(target->source, target->cluster) && !apply_has_outage(target->source))
 		return user_replicate(target->source_connection, target->connection, user->username,
 		    user->role, &view, err);
 	return user_create(
@@ -219,18 +191,21 @@ static int ensure_user(
 	enum lab_action action = user->is_untried ? LAB_UNTRIED : LAB_UNCHANGED;
 	int rc = 0;
 
-	if (!user->is_there) {
-		rc = create_user(target, user, err);
+	if (user->missing_on != 0)
 		action = LAB_CREATED;
-	} else if (user->has_other_password) {
+	else if (user->has_other_password || user->needs_signing_key)
+		action = LAB_CHANGED;
+	/* The password of kmsuser can't be changed while KMS is logged in. */
+	if (user->has_other_password && user->store && user->store->needs_reset &&
+	    apply_disconnect_store(target->job->lab->estate, user->store, err) != 0)
+		return (int)err->code;
+	if (user->missing_on != 0)
+		rc = create_user(target, user, err);
+	if (rc == 0 && user->has_other_password)
 		rc = user_change_password(
 		    target->connection, user->username, user->role, &user->password, NULL, err);
-		action = LAB_CHANGED;
-	}
-	if (rc == 0 && needs_signing_key(target->cluster, user)) {
+	if (rc == 0 && user->needs_signing_key)
 		rc = register_key(target, user, err);
-		action = user->is_there ? LAB_CHANGED : LAB_CREATED;
-	}
 	if (rc != 0)
 		return place_blame(&user->place, NULL, err);
 	return apply_report_item(
@@ -253,7 +228,7 @@ static int ensure_quorum_value(
 
 	if (cluster->quorum[service] == 0)
 		return 0;
-	if (cluster->quorum_there[service] != cluster->quorum[service]) {
+	if (cluster->other_quorum_on[service] != 0) {
 		rc = quorum_set_value(
 		    target->connection, service, cluster->quorum[service], NULL, err);
 		action = LAB_CHANGED;
@@ -297,12 +272,16 @@ static int run_admin_steps(const struct target *target, struct error *err)
 	 */
 	if (rc == 0 && admin->mfa)
 		rc = ensure_user(target, admin, err);
-	else if (rc == 0 && needs_signing_key(target->cluster, admin))
+	else if (rc == 0 && admin->needs_signing_key)
 		rc = register_key(target, admin, err);
 	for (size_t i = 0; rc == 0 && i < target->cluster->n_users; i++)
 		rc = ensure_user(target, &target->cluster->users[i], err);
 	if (rc == 0)
+		rc = apply_synchronize_keys(target, err);
+	if (rc == 0)
 		rc = apply_copy_keys(target, err);
+	if (rc == 0)
+		rc = apply_compare_copies(target, err);
 	if (rc == 0)
 		rc = client_logout(target->connection, err);
 	if (rc == 0 && target->source)
@@ -335,7 +314,7 @@ static int ensure_contents(const struct apply_job *job, struct client *client,
 	 * Look up the users and keys of a new cluster, because it may have been restored from a
 	 * backup.
 	 */
-	int rc = cluster->is_there ? 0 : apply_find_contents(job->lab->home, client, cluster, err);
+	int rc = cluster->is_there ? 0 : apply_find_contents(job, cluster, err);
 
 	if (rc == 0)
 		rc = connect_to(client, cluster, &target.connection, err);
@@ -353,7 +332,7 @@ int apply_make(const struct apply_job *job, struct error *err)
 	const struct lab *lab = job->lab;
 	struct lab_plan *plan = job->plan;
 	struct client *client = NULL;
-	int rc = save_added_clusters(job, err);
+	int rc = save_config(job, err);
 
 	if (rc == 0)
 		rc = apply_make_networks(job, err);

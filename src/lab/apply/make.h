@@ -22,15 +22,16 @@ MUST_CHECK int apply_report_item(const struct apply_job *job,
     const struct declared_cluster *cluster, enum lab_kind kind, const char *name,
     enum lab_action action, struct error *err);
 
+/* Adds a warning to the report. The text has no final period. */
+void apply_warn(const struct apply_job *job, const struct place *place, const char *format, ...)
+    PRINTF_LIKE(3, 4);
+
 /* Creates or updates the networks, clusters, users, and keys. Call apply_find() first. */
 MUST_CHECK int apply_make(const struct apply_job *job, struct error *err);
 
-/*
- * Applies the cluster's "certificate-storage" option, and saves the client configuration if it
- * changed.
- */
-MUST_CHECK int apply_set_certificate_storage(const struct lab *lab,
-    const struct declared_cluster *cluster, bool *is_changed, struct error *err);
+/* Adds the HSMs that an existing cluster lacks, and counts the cluster as changed. */
+MUST_CHECK int apply_add_hsms(
+    const struct apply_job *job, struct declared_cluster *cluster, struct error *err);
 
 /* The cluster whose users and keys are being created, and the cluster that it was cloned from. */
 struct target {
@@ -41,6 +42,11 @@ struct target {
 };
 
 /* make-key.c */
+/*
+ * If an HSM lacks a declared key, runs the cluster's periodic key synchronization now. The users
+ * must already exist, and an admin must be logged in.
+ */
+MUST_CHECK int apply_synchronize_keys(const struct target *target, struct error *err);
 /*
  * Replicates keys from a source cluster to its clone. A key is replicated if it is declared for
  * both clusters but is missing from the clone. An admin must be logged in to both clusters.

@@ -2,9 +2,12 @@
 
 sources = files(
   'apply.c',
-  'certificate-storage.c',
+  'client-config.c',
+  'clone.c',
   'find.c',
   'find-key.c',
+  'find-user.c',
+  'inspect.c',
   'json.c',
   'kms.c',
   'kms-call.c',
@@ -13,6 +16,7 @@ sources = files(
   'make.c',
   'make-key.c',
   'network.c',
+  'outage.c',
   'place.c',
   'read.c',
   'read-key.c',

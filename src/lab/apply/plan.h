@@ -7,10 +7,12 @@
 #include "lab/apply.h"
 #include "lab/apply/place.h"
 #include "localhsm/estate.h"
+#include "localhsm/key-files.h"
 #include "localhsm/key-material.h"
 #include "localhsm/key.h"
 #include "localhsm/quorum.h"
 #include "localhsm/user.h"
+#include "topology/topology.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -33,9 +35,11 @@ struct declared_user {
 	enum user_role role;
 	struct secret password;
 	bool quorum, mfa; /* to be registered for these; false takes nothing away */
+	struct declared_store *store; /* The key store, if this user is its kmsuser. */
 	/* found */
-	bool is_there, is_registered, has_mfa;
-	bool has_other_password;
+	bool is_there, has_mfa; /* Each is true if it holds for at least one HSM. */
+	uint32_t missing_on;    /* The mask of the HSMs that lack the user. See inspect.h. */
+	bool has_other_password, needs_signing_key;
 	bool is_untried;     /* the password could not be tested because of a second factor */
 	bool is_left_to_kms; /* kmsuser of a key store that exists: KMS manages the password */
 };
@@ -63,6 +67,7 @@ struct declared_key {
 	enum key_type type;
 	uint64_t size;     /* of secret keys in bytes, of RSA in bits */
 	uint64_t exponent; /* RSA */
+	bool has_exponent; /* False if 'exponent' is only the default. */
 	enum key_curve curve;
 	const char *material_member; /* such as "material-file"; NULL if the key is generated */
 	const char *material_warning; /* NULL unless the material seems to have the wrong encoding */
@@ -76,6 +81,8 @@ struct declared_key {
 	unsigned manage_quorum, use_quorum; /* 0: not declared */
 	const struct declared_key *source_key; /* The same key in the source cluster, or NULL. */
 	bool is_copied;                     /* made: from the source of the cluster */
+	bool is_partial;      /* True if the client didn't see the key on every HSM. */
+	bool is_synchronized; /* True if this run copied the key to an HSM that lacked it. */
 };
 
 struct declared_cluster {
@@ -97,8 +104,14 @@ struct declared_cluster {
 	char cluster_id[RESOURCE_ID_MAX + 1];
 	char unfinished_id[RESOURCE_ID_MAX + 1]; /* of the name, never active; "": none */
 	uint64_t hsms_there;                     /* of either */
-	char *ca_file; /* written because the client host did not have the cluster; NULL: it had */
-	unsigned quorum_there[QUORUM_VALUES];
+	size_t hsms_for_keys; /* The number of HSMs on which the client requires each key. */
+	char *ca_file;        /* The CA file that this run wrote, or NULL. */
+	bool is_reconfigured; /* True if the cluster's entry in lab->config was added or repaired. */
+	bool is_counted;      /* True if the report's totals already count the cluster as changed. */
+	struct topology_cluster topology;
+	struct key_files key_files;
+	unsigned quorum_there[QUORUM_VALUES];    /* The highest value on any HSM. */
+	uint32_t other_quorum_on[QUORUM_VALUES]; /* The HSMs that lack the declared value. */
 };
 
 struct lab_plan {

@@ -456,6 +456,7 @@ int apply_read_key(const struct lab_plan *plan, const struct declared_cluster *c
 	int rc = read_type(value, key, err);
 
 	key->exponent = limits->rsa_exponent_min;
+	key->has_exponent = json_member(value, "public-exponent") != NULL;
 	if (key->type == KEY_DES3)
 		key->size = DES3_BYTES;
 	if (rc == 0)

@@ -77,7 +77,7 @@ static int add_user(const struct lab_plan *plan, struct declared_store *store,
 
 	store->user = &cluster->users[cluster->n_users++];
 	*store->user = (struct declared_user){
-	    .place = store->place, .username = KMS_USER, .role = ROLE_CRYPTO_USER};
+	    .place = store->place, .username = KMS_USER, .role = ROLE_CRYPTO_USER, .store = store};
 	rc = apply_read_password(
 	    plan, &store->place, object, "password", "password-env", &store->user->password, err);
 	return rc == 0 ? apply_check_users(cluster, err) : rc;

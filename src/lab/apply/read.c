@@ -33,6 +33,8 @@ static void cluster_done(struct declared_cluster *cluster)
 	free(cluster->users);
 	free(cluster->keys);
 	free(cluster->ca_file);
+	topology_cluster_done(&cluster->topology);
+	key_files_done(&cluster->key_files);
 }
 
 void lab_plan_free(struct lab_plan *plan)

@@ -192,9 +192,10 @@ static int ensure_ca_file(struct cluster_job *job, size_t index, char **written,
 }
 
 /* Updates the IP addresses and CA file of a configured cluster, and keeps its other settings. */
-static int repair(const struct cluster_job *job, size_t index, struct error *err)
+static int repair(
+    const struct cluster_job *job, struct config *config, size_t index, struct error *err)
 {
-	struct config *config = job->lab->config, *fresh = NULL;
+	struct config *fresh = NULL;
 	int rc = config_new(config_client_dir(config), &fresh, err);
 
 	if (rc == 0)
@@ -202,7 +203,20 @@ static int repair(const struct cluster_job *job, size_t index, struct error *err
 	if (rc == 0)
 		rc = config_copy_cluster(config, index, fresh, 0, err);
 	config_free(fresh);
-	return rc == 0 ? config_share(config, err) : rc;
+	return rc;
+}
+
+int lab_update_addresses(
+    const struct lab *lab, struct config *config, size_t index, struct error *err)
+{
+	const struct cluster_job job = {.lab = lab,
+	    .cluster_id = config_cluster_id(config, index),
+	    .ca_file = strdup(config_ca_file(config, index))};
+	const int rc =
+	    job.ca_file ? repair(&job, config, index, err) : error_raise(err, ERR_MEMORY);
+
+	free(job.ca_file);
+	return rc;
 }
 
 int lab_join_cluster(const struct lab *lab, const struct cluster_view *cluster, bool *is_changed,
@@ -222,7 +236,9 @@ int lab_join_cluster(const struct lab *lab, const struct cluster_view *cluster, 
 	} else if (rc == 0 && (*ca_file || !lab_has_address(lab->config, index, cluster) ||
 				  strcmp(job.ca_file, config_ca_file(lab->config, index)) != 0)) {
 		*is_changed = true;
-		rc = repair(&job, index, err);
+		rc = repair(&job, lab->config, index, err);
+		if (rc == 0)
+			rc = config_share(lab->config, err);
 	}
 	free(job.ca_file);
 	return rc;

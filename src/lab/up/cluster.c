@@ -13,6 +13,7 @@
 #include "base/ports.h"
 #include "localhsm/client.h"
 #include "localhsm/config.h"
+#include "localhsm/fault.h"
 #include "localhsm/hsm-rules.h"
 #include "localhsm/kept-key.h"
 #include "localhsm/key-files.h"
@@ -107,32 +108,82 @@ static int create_cluster(struct cluster_job *job, struct error *err)
 	return 0;
 }
 
-/*
- * Creates HSMs with indexes from 'first' up to, but not including, 'last'. Availability Zones are
- * assigned in round-robin order.
- */
-static int create_hsms(struct cluster_job *job, uint64_t first, uint64_t last, struct error *err)
+static bool is_working(const struct hsm_view *hsm, const struct fault_view *faults, size_t n_faults)
 {
-	uint64_t all = job->request ? job->request->hsms : last;
+	for (size_t i = 0; i < n_faults; i++) {
+		if (faults[i].kind == FAULT_UNREACHABLE &&
+		    strcmp(faults[i].hsm_id, hsm->hsm_id) == 0)
+			return false;
+	}
+	return hsm->state == HSM_ACTIVE || hsm->state == HSM_CREATE_IN_PROGRESS;
+}
+
+/*
+ * Returns the Availability Zone with the fewest working HSMs, or NULL if the cluster has no subnet.
+ * The total number of HSMs breaks a tie, because an unreachable HSM might return.
+ */
+static const char *choose_zone(
+    const struct cluster_view *cluster, const struct fault_view *faults, size_t n_faults)
+{
+	size_t best_working = SIZE_MAX, best_total = SIZE_MAX;
+	const char *best = NULL;
+
+	for (size_t i = 0; i < cluster->n_subnets; i++) {
+		size_t working = 0, total = 0;
+
+		for (size_t j = 0; j < cluster->n_hsms; j++) {
+			if (strcmp(cluster->hsms[j].availability_zone, cluster->subnets[i].zone) !=
+			    0)
+				continue;
+			working += is_working(&cluster->hsms[j], faults, n_faults);
+			total++;
+		}
+		if (working < best_working || (working == best_working && total < best_total)) {
+			best = cluster->subnets[i].zone;
+			best_working = working;
+			best_total = total;
+		}
+	}
+	return best;
+}
+
+static int create_hsm(const struct cluster_job *job, const struct fault_view *faults,
+    size_t n_faults, struct error *err)
+{
 	struct cluster_view cluster;
+	struct hsm_view hsm;
+	const char *zone;
 	int rc = job_describe(job, &cluster, err);
 
 	if (rc != 0)
 		return rc;
-	if (cluster.n_subnets == 0)
+	zone = choose_zone(&cluster, faults, n_faults);
+	if (zone)
+		rc = estate_create_hsm(job->lab->estate, job->cluster_id, zone, NULL, &hsm, err);
+	else
 		rc = error_raise(err, ERR_ESTATE_ALTERED,
 		    "the cluster's database record doesn't list any subnets");
-	for (uint64_t i = first; i < last && rc == 0; i++) {
-		const char *zone = cluster.subnets[i % cluster.n_subnets].zone;
-		struct hsm_view hsm;
+	cluster_view_done(&cluster);
+	return rc;
+}
 
+/* Increases the number of HSMs from 'present' to 'wanted'. */
+static int create_hsms(
+    const struct cluster_job *job, uint64_t present, uint64_t wanted, struct error *err)
+{
+	const uint64_t all = job->request ? job->request->hsms : wanted;
+	struct fault_view *faults = NULL;
+	size_t n_faults = 0;
+	/* A new cluster has no faults. */
+	int rc = job->request ? 0 : estate_fault_list(job->lab->estate, &faults, &n_faults, err);
+
+	for (uint64_t i = present; i < wanted && rc == 0; i++) {
 		ports_progress(job->lab->ports, "Creating HSMs", (size_t)i, (size_t)all);
 		rc = ports_check_interrupt(job->lab->ports, err);
 		if (rc == 0)
-			rc = estate_create_hsm(
-			    job->lab->estate, job->cluster_id, zone, NULL, &hsm, err);
+			rc = create_hsm(job, faults, n_faults, err);
 	}
-	cluster_view_done(&cluster);
+	free(faults);
 	return rc;
 }
 

@@ -1,0 +1,27 @@
+/* Declares the steps of 'localhsm apply' for a cluster that has a "source" field. */
+#ifndef LOCALHSM_LAB_APPLY_CLONE_H
+#define LOCALHSM_LAB_APPLY_CLONE_H
+
+#include "lab/apply/make.h"
+
+/* Returns true if two existing clusters are clones of each other. */
+bool apply_are_related(const struct declared_cluster *a, const struct declared_cluster *b);
+
+/*
+ * Checks that creating the missing keys wouldn't leave an existing clone and its source with
+ * different keys. Call this after the contents of all existing clusters have been looked up.
+ */
+MUST_CHECK int apply_check_clone(
+    const struct apply_job *job, const struct declared_cluster *clone, struct error *err);
+
+/*
+ * Finds the newest backup of a new clone's source. Sets 'backup_id' to "" if there is none, or if
+ * it is too old to match the clone's declaration.
+ */
+MUST_CHECK int apply_choose_backup(const struct apply_job *job,
+    const struct declared_cluster *clone, char backup_id[RESOURCE_ID_MAX + 1], struct error *err);
+
+/* Warns about each key that should be a copy, but differs from the key in the source cluster. */
+MUST_CHECK int apply_compare_copies(const struct target *target, struct error *err);
+
+#endif

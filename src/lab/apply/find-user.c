@@ -1,0 +1,105 @@
+/* Compares a cluster's declared users with its existing users, and records the required changes. */
+#include "lab/apply/find.h"
+
+#include "base/error.h"
+#include "lab/apply/inspect.h"
+#include "lab/apply/kms.h"
+
+/* Returns true if the user must be able to approve operations. */
+static bool is_approver(const struct declared_cluster *cluster, const struct declared_user *user,
+    const struct user_facts *facts)
+{
+	/* An existing admin without a signing key gets one only when a quorum value is raised. */
+	const bool is_bystander = facts->present != 0 && facts->registered == 0;
+
+	for (enum quorum_service i = 0; user->role == ROLE_ADMIN && i < QUORUM_VALUES; i++) {
+		if (cluster->quorum[i] > (is_bystander ? cluster->quorum_there[i] : QUORUM_OFF))
+			return true;
+	}
+	return user->quorum || user->mfa;
+}
+
+static void find_signing_key(const struct apply_job *job, const struct declared_cluster *cluster,
+    struct declared_user *user, const struct user_facts *facts)
+{
+	const bool is_partial = facts->missing != 0 || facts->signing_keys_differ;
+
+	if (!is_approver(cluster, user, facts))
+		return;
+	/* A password change removes the quorum registration of a user who has MFA. */
+	if (facts->registered == 0 || (facts->mfa != 0 ? user->has_other_password : user->mfa))
+		user->needs_signing_key = true;
+	else if (!facts->has_foreign_key)
+		user->needs_signing_key = is_partial;
+	else if (is_partial)
+		apply_warn(job, &user->place,
+		    "the signing key of user %s isn't registered on every HSM, and localhsm "
+		    "doesn't have that key" CHECK_ADVICE,
+		    user->username, cluster->cluster_id);
+}
+
+/* Checks the admin's password before any login, because failed logins would lock the admin out. */
+static int find_admin(
+    const struct apply_job *job, struct declared_cluster *cluster, struct error *err)
+{
+	const uint32_t reachable = inspect_reachable(&cluster->topology);
+	struct declared_user *admin = &cluster->admin;
+	struct user_facts facts;
+	const int rc = inspect_user(job->lab, cluster, admin, &admin->password, &facts, err);
+	const uint32_t rejecting = (facts.missing | facts.other_password) & reachable;
+
+	if (rc != 0)
+		return rc;
+	if (facts.present == 0 || facts.other_role != ROLE_NONE)
+		return place_refuse(&cluster->place, err,
+		    "cluster %s has no admin with the username admin. Log in as another admin, and "
+		    "create that user",
+		    cluster->cluster_id);
+	if (rejecting == reachable)
+		return place_refuse_member(&cluster->place, "admin-password", err,
+		    "this password doesn't match the password of the admin user in cluster %s",
+		    cluster->cluster_id);
+	if (rejecting != 0)
+		return place_refuse_member(&cluster->place, "admin-password", err,
+		    "HSM %s would reject this password, although another HSM accepts "
+		    "it" CHECK_ADVICE,
+		    inspect_first_hsm(&cluster->topology, rejecting), cluster->cluster_id);
+	admin->is_there = true;
+	find_signing_key(job, cluster, admin, &facts);
+	return 0;
+}
+
+static int find_user(const struct apply_job *job, struct declared_cluster *cluster,
+    struct declared_user *user, struct error *err)
+{
+	struct user_facts facts;
+	int rc = user->store ? apply_find_kms_user(job->lab, user->store, err) : 0;
+
+	if (rc != 0 || user->is_left_to_kms)
+		return rc;
+	rc = inspect_user(job->lab, cluster, user, &user->password, &facts, err);
+	if (rc != 0)
+		return rc;
+	if (facts.other_role != ROLE_NONE)
+		return place_refuse_member(&user->place, "role", err,
+		    "user %s has the role %s, and a user's role cannot be changed", user->username,
+		    user_role_name(facts.other_role));
+	user->is_there = facts.present != 0;
+	user->missing_on = facts.missing;
+	user->has_mfa = facts.mfa != 0;
+	/* A new password would remove a quorum registration that localhsm couldn't restore. */
+	user->is_untried = user->has_mfa && facts.has_foreign_key && facts.locked == 0;
+	user->has_other_password = !user->is_untried && (facts.other_password | facts.locked) != 0;
+	find_signing_key(job, cluster, user, &facts);
+	return 0;
+}
+
+int apply_find_users(
+    const struct apply_job *job, struct declared_cluster *cluster, struct error *err)
+{
+	int rc = find_admin(job, cluster, err);
+
+	for (size_t i = 0; rc == 0 && i < cluster->n_users; i++)
+		rc = find_user(job, cluster, &cluster->users[i], err);
+	return rc;
+}
