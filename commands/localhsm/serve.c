@@ -199,43 +199,43 @@ static void append_secret_expression(struct bytes *text, const struct args *args
 	}
 }
 
-static void append_bypass(struct bytes *text, const char *variable)
+/*
+ * Appends an assignment that adds the endpoint's host to no_proxy or NO_PROXY. The evaluating shell
+ * reads its own list, because it might not be the shell that started this process. Programs differ
+ * in which variable they read, so an empty list starts as a copy of the other. The value "*" is
+ * left alone, because it matches all hosts only if it is the entire value.
+ *
+ * The asterisk is escaped instead of quoted, so that an unquoted 'eval $(...)' doesn't treat it as
+ * a file name pattern. The host is always between commas, even if that repeats it, so that it is
+ * also in the list of a program that parses the line without evaluating it.
+ */
+static void append_bypass(
+    struct bytes *text, const char *variable, const char *other, const char *host)
 {
 	bytes_append_format(text,
-	    "  case \",$%s,\" in\n"
-	    "    \",*,\" | *\",$localhsm_host,\"* | *\", $localhsm_host,\"*) ;;\n"
-	    "    \",\"*) %s=\"$localhsm_host${%s:+,$%s}\" ;;\n"
-	    "  esac;\n",
-	    variable, variable, variable, variable);
+	    " %s=\"$(all=\\*; list=${%s:-${%s-}}; "
+	    "test \"$list\" = \"$all\" || list=127.0.0.1,localhost,%s,$list; "
+	    "printf %%s \"${list%%,}\")\"",
+	    variable, variable, other, host);
 }
 
-/*
- * Appends commands that add the endpoint to no_proxy and NO_PROXY. The commands read the lists
- * themselves, because they might run in another shell than the one that started this process.
- * Programs differ in which variable they read, so an empty list starts as a copy of the other. The
- * value "*" is left alone, because it matches all hosts only if it is the entire value.
- *
- * An unquoted 'eval $(...)' joins the lines and expands file name patterns. The commands therefore
- * end with semicolons, and avoid the word "*)", which would match a file such as "notes (1)".
- */
 static void append_proxy_settings(struct bytes *text, const struct server_address *address)
 {
-	char host[INET6_ADDRSTRLEN];
+	char buffer[INET6_ADDRSTRLEN];
+	const char *host = server_address_host(address, buffer);
 
-	bytes_append_text(text, "export no_proxy=\"${no_proxy:-${NO_PROXY-}}\" "
-				"NO_PROXY=\"${NO_PROXY:-${no_proxy-}}\";\n"
-				"for localhsm_host in localhost 127.0.0.1");
-	if (strcmp(server_address_host(address, host), "127.0.0.1") != 0)
-		bytes_append_format(text, " %s", host);
-	bytes_append_text(text, "; do\n");
-	append_bypass(text, "no_proxy");
-	append_bypass(text, "NO_PROXY");
-	bytes_append_text(text, "done; unset localhsm_host;\n");
+	bytes_append_text(text, "export");
+	append_bypass(text, "no_proxy", "NO_PROXY", host);
+	append_bypass(text, "NO_PROXY", "no_proxy", host);
+	bytes_append_char(text, '\n');
 }
 
 /*
  * Generates the shell commands that --print-env prints. Older versions of the AWS CLI ignore the
  * AWS_ENDPOINT_URL variables, so the commands also define an alias that passes --endpoint-url.
+ *
+ * Scripts filter the output by lines, so each line must be a comment or a whole command. An
+ * unquoted 'eval $(...)' joins the lines into one command, so no line may depend on another.
  */
 static void fill_environment(struct reply *reply, const struct args *args,
     const struct server_address *server, const char *region)
@@ -257,7 +257,7 @@ static void fill_environment(struct reply *reply, const struct args *args,
 	bytes_append_format(&text,
 	    "export AWS_DEFAULT_REGION=\"${AWS_DEFAULT_REGION:-${AWS_REGION:-%s}}\" "
 	    "AWS_EC2_METADATA_DISABLED=true\n"
-	    "export AWS_REGION=\"${AWS_REGION:-$AWS_DEFAULT_REGION}\"\n"
+	    "export AWS_REGION=\"${AWS_REGION:-${AWS_DEFAULT_REGION:-%s}}\"\n"
 	    "# AWS CLI before 2.13, such as Debian's, ignores the endpoint variables:\n"
 	    "alias awsl='aws --endpoint-url %s'\n"
 	    "# Terraform:\n"
@@ -271,7 +271,7 @@ static void fill_environment(struct reply *reply, const struct args *args,
 	    "#     cloudhsmv2 = \"%s\"\n"
 	    "#   }\n"
 	    "# }\n",
-	    region, address, region,
+	    region, region, address, region,
 	    has_secret ? ""
 		       : "#   access_key                  = \"test\"\n"
 			 "#   secret_key                  = \"test\"\n",
@@ -321,9 +321,7 @@ static int prepare_estate(struct command_context *context, const char *plan, str
 
 	app->host.ports.progress = NULL;
 	if (plan) {
-		rc = app_export_password(app, err);
-		if (rc == 0)
-			rc = apply_file(context, plan, NULL, err);
+		rc = apply_file(context, plan, NULL, err);
 		/*
 		 * Release the configuration lock, because other programs need it while the server
 		 * runs.

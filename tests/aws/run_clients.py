@@ -6,6 +6,7 @@ Debian's versions of the AWS CLI and boto3 ignore AWS_ENDPOINT_URL, so they also
 import http.client
 import json
 import os
+import shlex
 import shutil
 import sys
 import tempfile
@@ -130,22 +131,38 @@ class ClientsTest(EndpointTest):
         self.assertIn("Region name is invalid", done.stderr)
 
     def test_print_env_adds_to_the_proxy_settings_of_the_evaluating_shell(self):
-        ours = "127.0.0.1,localhost"
+        ours = {"127.0.0.1", "localhost"}
         script = 'set -eu; . ./settings; eval "$(cat settings)"; printenv no_proxy NO_PROXY'
         for options, before, after in (
                 ("", (None, None), [ours] * 2),
-                ("", (None, "*"), ["*"] * 2),
-                ("", ("", "*.example, $a'"), [f"{ours},*.example, $a'"] * 2),
-                ("", ("a, localhost", "127.0.0.10"), ["127.0.0.1,a, localhost", f"{ours},127.0.0.10"]),
-                ("--listen [::1]", ("localhost", None), ["::1,127.0.0.1,localhost"] * 2)):
+                ("", (None, "*"), [{"*"}] * 2),
+                ("", ("", "*.example, $a'"), [{*ours, "*.example", " $a'"}] * 2),
+                ("", ("a", "127.0.0.10"), [{*ours, "a"}, {*ours, "127.0.0.10"}]),
+                ("--listen [::1]", ("localhost", None), [{*ours, "::1"}] * 2)):
             self.estate.shell(f"set -f; localhsm serve --print-env {options} >settings", env={"no_proxy": "printer"})
             for shell in filter(None, map(shutil.which, ("bash", "dash", "zsh"))):
                 done = self.estate.run(shell, "-c", script, env=dict(zip(("no_proxy", "NO_PROXY"), before)), check=True)
-                self.assertEqual(after, done.stdout.splitlines(), shell)
+                self.assertEqual(after, [set(line.split(",")) for line in done.stdout.splitlines()], shell)
+
+    def test_print_env_can_be_read_by_lines(self):
+        ours = {"127.0.0.1", "localhost"}
+        self.estate.shell("localhsm serve --print-env >settings")
         self.estate.write("notes (1)", "An unquoted eval must not expand a pattern to this file's name.")
-        done = self.estate.shell("eval $(cat settings); printenv no_proxy AWS_EC2_METADATA_DISABLED",
-                                 env={"no_proxy": "a", "AWS_EC2_METADATA_DISABLED": None})
-        self.assertEqual([f"::1,{ours},a", "true"], done.stdout.split())
+        ways = ['eval "$(grep ^export settings)"', "eval $(grep ^export settings)", "eval $(cat settings)",
+                'eval "$(grep -v "^#" settings)"', 'eval "$(grep = settings)"',
+                'eval "$(grep -i -e proxy -e AWS_ settings)"', 'set -a; eval "$(sed -n "s/^export //p" settings)"',
+                *(f'while read {raw} line; do eval "$line"; done <settings' for raw in ("-r", ""))]
+        runs = [(shell, way) for shell in filter(None, map(shutil.which, ("bash", "dash", "zsh"))) for way in ways]
+        runs += [("bash", f"shopt -s {option}; eval $(cat settings)") for option in ("nullglob", "failglob")]
+        for shell, way in runs:
+            for before, after in ("corp.test", {*ours, "corp.test"}), ("*", {"*"}):
+                done = self.estate.run(shell, "-euc", f"{way}; printenv no_proxy NO_PROXY AWS_REGION",
+                                       env={"no_proxy": before}, check=True)
+                self.assertEqual([after, after, {"us-east-1"}], [set(line.split(",")) for line in done.stdout.split()], done)
+        parsed = dict(word.split("=", 1) for line in self.estate.read("settings").decode().splitlines()
+                      if line.startswith("export ") for word in shlex.split(line)[1:])
+        for name in "no_proxy", "NO_PROXY":
+            self.assertLess(ours, set(parsed[name].split(",")))
 
     def test_region_can_replace_the_profile(self):
         self.estate.write("session.py", "import boto3; s = boto3.Session(); "
