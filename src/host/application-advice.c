@@ -96,7 +96,8 @@ static const struct advice replacements[] = {
 	.jce = "Use AESWrap/ECB/ZeroPadding, which wraps keys of any length."},
     {ERR_UNWRAP_FAILED,
 	.pkcs11 = "Unwrap with the matching key, and with the same mechanism and parameters that "
-		  "were used for wrapping. Set CKA_KEY_TYPE to the type of the wrapped key"},
+		  "were used for wrapping. Set CKA_KEY_TYPE to the type of the wrapped key. A "
+		  "private key must have been wrapped in PKCS #8 DER format"},
 };
 
 /* This advice applies only to an error that has no hint yet. */
@@ -130,7 +131,8 @@ static const struct advice fallbacks[] = {
 	       "KeyAttribute.WRAP_WITH_TRUSTED set to false."},
     {ERR_UNWRAP_FAILED,
 	.jce = "Unwrap with the matching key, and with the transformation that wrapped the key. "
-	       "Pass the wrapped key's algorithm to unwrap()."},
+	       "Pass the wrapped key's algorithm to unwrap(). A private key must have been wrapped "
+	       "in PKCS #8 DER format."},
 };
 
 static void apply(const struct advice *table, size_t count, const char *program, struct error *err)

@@ -250,8 +250,7 @@ void advise_value_as_path(const struct args *args, struct error *err)
 
 #define PKCS8_HINT                                                                                 \
 	" A private key must be in PKCS #8 DER format before it is wrapped. To convert a key, "    \
-	"run "                                                                                     \
-	"'openssl pkcs8 -topk8 -nocrypt -in <KEY> -outform DER -out <FILE>'."
+	"run 'openssl pkcs8 -topk8 -nocrypt -in <KEY> -outform DER -out <FILE>'."
 
 static void advise_unwrapping(const struct args *args, const struct input *input,
     const struct named_key *key, struct error *err)
