@@ -91,11 +91,11 @@ static void take_over(struct hsm_link *link, struct hsm_link *before)
 	before->certificate = NULL;
 }
 
-/* Sets link->session.mtls if the HSM can verify the certificate chain now. */
+/* Sets the session's 'mtls' and 'anchor' if the HSM can verify the certificate chain now. */
 static int verify_chain(struct hsm_link *link, const char *chain, struct error *err)
 {
 	struct error reason = ERROR_INIT;
-	int rc = partition_admit(&link->partition, chain, &link->session.mtls, &reason);
+	int rc = partition_handshake(&link->partition, chain, &link->session, &reason);
 
 	if (!rc || rc == ERR_CERTIFICATE_INVALID)
 		return 0;
@@ -117,12 +117,14 @@ static int check_open(
 	*is_open = false;
 	if (!before)
 		return 0;
-	rc = partition_allows_connection(&link->partition, before->session.anchor, is_open, err);
-	if (rc || !*is_open || !before->certificate)
+	rc = before->certificate ? verify_chain(link, before->certificate, err) : 0;
+	*is_open = link->session.mtls && link->session.anchor == before->session.anchor;
+	if (!rc && !*is_open)
+		rc = partition_allows_connection(
+		    &link->partition, before->session.anchor, is_open, err);
+	if (rc || !*is_open || !before->certificate || link->session.mtls)
 		return rc;
-	rc = verify_chain(link, before->certificate, err);
-	if (!rc && !link->session.mtls)
-		rc = verify_chain(link, connection->client_certificate, err);
+	rc = verify_chain(link, connection->client_certificate, err);
 	*is_open = link->session.mtls || link->partition.row.mtls_level == MTLS_NONE;
 	return rc;
 }

@@ -136,7 +136,8 @@ class WarningTest(MissedChangeTest):
             self.expect(session.watch(" ".join(admin))[1], CHANGED, "log in with the new password")
         for words in admin, alice:
             self.assertEqual(self.estate.cli(*words, as_user=signing.pin("admin", "admin", new), check=True).stderr, "")
-        self.assertEqual(self.estate.cli("key", "list", as_user=signing.pin("alice", password=new), check=True).stderr, "")
+        listed = self.estate.cli("key", "list", as_user=signing.pin("alice", password=new), check=True)
+        self.assertEqual(listed.stderr, "")
 
     def test_mfa_login_does_not_extend_to_new_or_reconnected_hsms(self):
         self.estate.ask(*create("officer", "admin"), as_user=ADMIN)
@@ -306,10 +307,10 @@ class CopyTest(MissedChangeTest):
 
     def test_newer_hsm_has_a_namesake_only_if_it_copied_an_hsm_that_missed_the_deletion(self):
         replace = ("user", "delete", "--username", "alice", "--role", USER_ROLE), create("alice")
-        for is_missed, is_strict, expected in (False, True, "full"), (True, False, "full"), (True, True, "inconsistent"):
-            with self.subTest(is_missed=is_missed, is_strict=is_strict):
+        for is_missed, strict, expected in (False, "on", "full"), (True, "off", "full"), (True, "on", "inconsistent"):
+            with self.subTest(is_missed=is_missed, strict=strict):
                 self.setUp()
-                self.estate.lab_command("set", "strict", "on" if is_strict else "off")
+                self.estate.lab_command("set", "strict", strict)
                 self.estate.make_users("alice")
                 if is_missed:
                     self.lose(self.second)
@@ -337,7 +338,8 @@ class CopyTest(MissedChangeTest):
                     command = f"setAttribute {int(key['key-reference'], 16)} 3 {label}\ny\n"
                     script += command if is_global else f"server {server}\n{command}exit\n"
                 self.estate.shell(f"configure -a {self.hsms[0]['EniIp']} && configure -m")
-                self.estate.run("cloudhsm_mgmt_util", "/opt/cloudhsm/etc/cloudhsm_mgmt_util.cfg", stdin=script + "quit\n")
+                self.estate.run("cloudhsm_mgmt_util", "/opt/cloudhsm/etc/cloudhsm_mgmt_util.cfg",
+                                stdin=script + "quit\n")
                 key, = self.estate.ask("key", "list", "--verbose", *self.clone(), as_user=ALICE)["matched_keys"]
                 self.assertEqual((key["attributes"]["label"], key["attributes"]["decrypt"]), expected)
 

@@ -75,7 +75,8 @@ class LoginWalk(LabTest):
         self.reachable.append(result.answer["Hsm"]["HsmId"])
 
     def delete_hsm(self):
-        self.run_lab("cloudhsmv2", "delete-hsm", *self.cluster, "--hsm-id", self.remove_hsm(self.reachable, self.unreachable))
+        hsm = self.remove_hsm(self.reachable, self.unreachable)
+        self.run_lab("cloudhsmv2", "delete-hsm", *self.cluster, "--hsm-id", hsm)
 
     def replace_hsm(self):
         self.run_lab("fault", "set", "--kind", "tamper", "--hsm-id", self.remove_hsm(self.reachable, self.unreachable))

@@ -70,8 +70,8 @@ class PasswordLoginTest(LoginTest):
         hsm = self.add_hsm()
         self.assertRefused(self.estate.cli("user", "delete", "--username", "alice", "--role", USER_ROLE, as_user=ADMIN))
         self.assertEqual({user["cluster-coverage"] for user in alice.data("user", "list")["users"]}, {"full"})
-        events = self.estate.lab_command("audit-log", *self.cluster, "--hsm-id", hsm, "--username", "alice").data["events"]
-        self.assertEqual(["CN_LOGIN" in event["message"] for event in events], [True])
+        log = self.estate.lab_command("audit-log", *self.cluster, "--hsm-id", hsm, "--username", "alice").data
+        self.assertEqual(["CN_LOGIN" in event["message"] for event in log["events"]], [True])
 
     def test_outage_before_a_login_does_not_end_it(self):
         self.lose(self.first)
@@ -105,7 +105,8 @@ class PasswordLoginTest(LoginTest):
         address = self.estate.lab_command("cloudhsmv2", "describe-clusters").answer["Clusters"][0]["Hsms"][0]["EniIp"]
         self.estate.shell(f"configure -a {address} && configure -m")
         with subprocess.Popen([self.lab.program("cloudhsm_mgmt_util"), "/opt/cloudhsm/etc/cloudhsm_mgmt_util.cfg"],
-                              env=self.estate.environment(), stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as tool:
+                              env=self.estate.environment(), stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                              text=True) as tool:
             print("loginHSM CU alice", PASSWORD, file=tool.stdin, flush=True)
             self.assertTrue(any("loginHSM success on server 1" in line for line in tool.stdout))
             self.assertTrue(self.is_admin_blocked())
