@@ -158,7 +158,8 @@ class ClientsTest(EndpointTest):
             for before, after in ("corp.test", {*ours, "corp.test"}), ("*", {"*"}):
                 done = self.estate.run(shell, "-euc", f"{way}; printenv no_proxy NO_PROXY AWS_REGION",
                                        env={"no_proxy": before}, check=True)
-                self.assertEqual([after, after, {"us-east-1"}], [set(line.split(",")) for line in done.stdout.split()], done)
+                values = [set(line.split(",")) for line in done.stdout.split()]
+                self.assertEqual([after, after, {"us-east-1"}], values, done)
         parsed = dict(word.split("=", 1) for line in self.estate.read("settings").decode().splitlines()
                       if line.startswith("export ") for word in shlex.split(line)[1:])
         for name in "no_proxy", "NO_PROXY":

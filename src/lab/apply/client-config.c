@@ -137,8 +137,7 @@ static int set_option(const struct apply_job *job, struct config *config,
 		apply_warn(job, &cluster->place,
 		    "certificate storage wasn't enabled, because %s doesn't list cluster %s. Run "
 		    "'configure-pkcs11 add-cluster --cluster-id %s --region %s', and then apply "
-		    "the "
-		    "file again",
+		    "the file again",
 		    config_path(config), cluster->name, cluster->cluster_id, job->plan->region);
 	if (rc != 0 || index == config_cluster_count(config) ||
 	    (!is_added && config_certificate_storage(config, index) == is_enabled))

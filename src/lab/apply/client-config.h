@@ -11,7 +11,8 @@
 MUST_CHECK int apply_configure_cli(
     const struct lab *lab, struct declared_cluster *cluster, struct error *err);
 
-/* Repairs stale addresses and missing CA files for each library whose own file lists the cluster.
+/*
+ * Repairs stale addresses and missing CA files for each library whose own file lists the cluster.
  */
 MUST_CHECK int apply_configure_libraries(const struct apply_job *job,
     const struct declared_cluster *cluster, bool *is_changed, struct error *err);

@@ -14,7 +14,8 @@ bool apply_are_related(const struct declared_cluster *a, const struct declared_c
 	return memcmp(a->topology.lineage, b->topology.lineage, sizeof(a->topology.lineage)) == 0;
 }
 
-/* Returns a sentence that says how to re-create a source from its clone, or "" if that can't work.
+/*
+ * Returns a sentence that says how to re-create a source from its clone, or "" if that can't work.
  */
 static const char *restore_advice(const struct apply_job *job,
     const struct declared_cluster *source, const struct declared_cluster *clone)
@@ -126,10 +127,8 @@ int apply_compare_copies(const struct target *target, struct error *err)
 		if (rc == 0 && !is_same)
 			apply_warn(target->job, &key->place,
 			    "the key '%s' in cluster %s differs from the key with that label in "
-			    "the "
-			    "source cluster, %s. Both keys were kept, but neither can be used in "
-			    "place "
-			    "of the other",
+			    "the source cluster, %s. Both keys were kept, but neither can be used "
+			    "in place of the other",
 			    key->halves[0].label, target->cluster->name, target->source->name);
 	}
 	return rc;

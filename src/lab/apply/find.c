@@ -38,8 +38,7 @@ static int check_existing_cluster(
 	if (view->state != CLUSTER_ACTIVE && view->state != CLUSTER_UNINITIALIZED)
 		return place_refuse(&cluster->place, err,
 		    "cluster %s is in the %s state, but must be ACTIVE. To see which operations "
-		    "are "
-		    "in progress, run 'localhsm status %s'",
+		    "are in progress, run 'localhsm status %s'",
 		    view->cluster_id, cluster_state_name(view->state), view->cluster_id);
 	if (cluster->hsms_there > cluster->hsms)
 		return place_refuse_member(&cluster->place, "hsms", err,

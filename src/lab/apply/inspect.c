@@ -99,7 +99,8 @@ struct user_record {
 	bool exists, has_password;
 };
 
-/* Reads a user into 'record'. Hashing is slow, so a hash that 'record' already has isn't repeated.
+/*
+ * Reads a user into 'record'. Hashing is slow, so a hash that 'record' already has isn't repeated.
  */
 static int read_user(struct store *store, int64_t partition, const char *username,
     const struct secret *password, struct user_record *record, struct error *err)
@@ -259,7 +260,7 @@ static int load_from_any_hsm(struct store *store, const struct topology_cluster 
 	const int rc = find_holders(store, topology, handle, &holders, err);
 
 	if (rc != 0 || holders == 0)
-		return rc != 0 ? rc : error_raise(err, ERR_KEY_NOT_SINGLE);
+		return rc != 0 ? rc : error_raise(err, ERR_KEY_NOT_SINGLE, "0");
 	return load_key(store, topology->hsms[first_index(holders)].partition, handle, key, err);
 }
 

@@ -12,9 +12,9 @@ static int record_store(struct declared_store *store, const struct json *found, 
 	if (!apply_field_equals(found, "CloudHsmClusterId", store->cluster->cluster_id))
 		return place_refuse_member(&store->place, "cluster", err,
 		    "the key store %s already exists and uses a different cluster, %s. This "
-		    "command can't move a key store to another cluster. If you restored that "
-		    "cluster from a backup, disconnect the key store, and move it with 'localhsm "
-		    "kms update-custom-key-store'",
+		    "command can't move a key store to another cluster. To move it to a restored "
+		    "cluster that has two HSMs, disconnect it, and use 'localhsm kms "
+		    "update-custom-key-store'",
 		    store->name, json_text(found, "CloudHsmClusterId"));
 	apply_copy_field(found, "CustomKeyStoreId", store->id);
 	store->is_connected = apply_field_equals(found, "ConnectionState", "CONNECTED");

@@ -115,8 +115,8 @@ static int check_backing_key(
 	if (rc == 0 && !found)
 		apply_warn(job, &key->place,
 		    "the KMS key %s can't be used, because cluster %s no longer has its key "
-		    "material. "
-		    "Only a backup or a clone of the cluster might still have that material",
+		    "material. Only a backup or a clone of the cluster might still have that "
+		    "material",
 		    key->id, key->store->cluster->name);
 	return rc;
 }

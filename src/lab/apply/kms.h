@@ -90,8 +90,10 @@ bool apply_must_connect(const struct declared_store *store);
  */
 MUST_CHECK int apply_find_kms_user(
     const struct lab *lab, struct declared_store *store, struct error *err);
-/* Checks that a missing key store can be created. Call this in a transaction that will be rolled
- * back. */
+/*
+ * Checks that a missing key store can be created. Call this in a transaction that will be rolled
+ * back.
+ */
 MUST_CHECK int apply_dry_run_store(struct estate *estate, const struct lab_plan *plan,
     const struct declared_store *store, struct error *err);
 /*

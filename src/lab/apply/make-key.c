@@ -24,7 +24,8 @@ static int find_gaps(
 	return rc;
 }
 
-/* Reports a key that is still missing on some HSMs. That is an error if clients can't use the key.
+/*
+ * Reports a key that is still missing on some HSMs. That is an error if clients can't use the key.
  */
 static int check_coverage(const struct target *target, struct declared_key *key, struct error *err)
 {

@@ -104,6 +104,18 @@ static int remove_unfinished(const struct apply_job *job, struct error *err)
 	return 0;
 }
 
+/*
+ * Returns true if the admin's signing key is repaired, and no other item of the report shows that.
+ */
+static bool repairs_admin(const struct declared_cluster *cluster)
+{
+	for (enum quorum_service i = 0; i < QUORUM_VALUES; i++) {
+		if (cluster->other_quorum_on[i] != 0)
+			return false;
+	}
+	return cluster->admin.needs_signing_key && !cluster->admin.mfa;
+}
+
 static int ensure_cluster(
     const struct apply_job *job, struct declared_cluster *cluster, struct error *err)
 {
@@ -119,7 +131,9 @@ static int ensure_cluster(
 	if (apply_set_certificate_storage(job, cluster, &is_reconfigured, err) != 0)
 		return place_blame(&cluster->place, "certificate-storage", err);
 	if (cluster->is_there)
-		action = cluster->is_counted || is_reconfigured ? LAB_CHANGED : LAB_UNCHANGED;
+		action = cluster->is_counted || is_reconfigured || repairs_admin(cluster)
+			     ? LAB_CHANGED
+			     : LAB_UNCHANGED;
 	/* apply_report_item() counts the cluster again. */
 	job->report->created -= !cluster->is_there;
 	job->report->changed -= cluster->is_counted;

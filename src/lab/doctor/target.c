@@ -40,8 +40,10 @@ static bool trusts(const struct doctor_entry *entry, struct estate *estate, cons
 {
 	struct bytes file = BYTES_INIT, anchor = BYTES_INIT;
 	struct error ignored = ERROR_INIT;
-	/* The certificate's last character isn't compared, because files can lack the final
-	 * newline. */
+	/*
+	 * The certificate's last character isn't compared, because files can lack the final
+	 * newline.
+	 */
 	const bool found = entry->config &&
 			   file_read_regular(config_ca_file(entry->config, entry->index),
 			       CONFIG_CA_FILE_MAX, &file, &ignored) == 0 &&

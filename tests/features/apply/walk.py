@@ -8,7 +8,6 @@ that the file declares. LOCALHSM_TEST_ROUNDS sets the number of random rounds.
 
 import collections
 import contextlib
-import copy
 import json
 import os
 import pathlib
@@ -174,7 +173,7 @@ class World:
     def declare_key(self, unused):
         label = f"key{len(self.declared['clusters'][0]['keys'])}"
         for declared in self.declared["clusters"]:
-            declared["keys"].append({**copy.deepcopy(CONTENTS["keys"][0]), "label": label})
+            declared["keys"].append({**CONTENTS["keys"][0], "label": label})
         return label
 
     @mishap
@@ -228,7 +227,8 @@ class WalkTest(LabTest):
         for cluster in world.clusters().values():
             cls.estate.make_users("undeclared", cluster=cluster["ClusterId"])
             world.create_key(cluster, "undeclared")
-        cls.ciphertext = world.localhsm("kms encrypt --key-id alias/cards --plaintext c2VjcmV0").answer["CiphertextBlob"]
+        encrypted = world.localhsm("kms encrypt --key-id alias/cards --plaintext c2VjcmV0")
+        cls.ciphertext = encrypted.answer["CiphertextBlob"]
         cls.estate.shell("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=test "
                          "-keyout certificate.key -outform DER -out certificate.der")
         cls.estate.freeze()
@@ -293,8 +293,9 @@ class WalkTest(LabTest):
         own = pathlib.Path(self.estate.client, "etc/cloudhsm-pkcs11.cfg")
         config = json.loads(own.read_text()) if own.exists() else self.estate.config()
         slot = [each["cluster"]["cluster_id"] for each in config["clusters"]].index(cluster["ClusterId"])
-        self.estate.run("pkcs11-tool", "--module", os.environ["LOCALHSM_TEST_PKCS11"], "--slot-index", str(slot), "--login",
-                        "--pin", ALICE["CLOUDHSM_PIN"], "--write-object", "certificate.der", "--type", "cert", check=True)
+        self.estate.run("pkcs11-tool", "--module", os.environ["LOCALHSM_TEST_PKCS11"], "--slot-index", str(slot),
+                        "--login", "--pin", ALICE["CLOUDHSM_PIN"], "--write-object", "certificate.der",
+                        "--type", "cert", check=True)
 
     def use_everything(self):
         clusters = self.world.clusters()
@@ -330,14 +331,16 @@ class WalkTest(LabTest):
         outcomes = collections.Counter()
         for seed in range(lab.SEED, lab.SEED + ROUNDS):
             chance = self.start(seed).chance
-            steps = [f"{chance.choice(MISHAPS)} {chance.choice(['blue', 'green'])}" for _ in range(chance.randint(2, 4))]
+            steps = [f"{chance.choice(MISHAPS)} {chance.choice(['blue', 'green'])}"
+                     for _ in range(chance.randint(2, 4))]
             with self.subTest(seed=seed, steps=steps):
                 self.cause(*steps)
                 outcomes["reported" if self.converge() else "converged"] += 1
         print(dict(outcomes))
 
     def test_repairable_mishaps(self):
-        for steps in (["configure_library blue", "delete_all_hsms blue", "delete_hsm green", "rotate_kms_password green"],
+        for steps in (["configure_library blue", "delete_all_hsms blue", "delete_hsm green",
+                       "rotate_kms_password green"],
                       ["restore_cluster blue", "miss_change green"],
                       ["miss_new_key blue", "start_outage green"]):
             with self.subTest(steps):
@@ -394,6 +397,25 @@ class WalkTest(LabTest):
         self.cause("configure_library blue", "delete_cluster blue")
         for _ in "cluster", "library":
             self.follow(*self.apply())
+        self.assertEqual([], self.converge())
+
+    def test_deleted_original_can_be_copied_back(self):
+        ids = {name: cluster["ClusterId"] for name, cluster in self.start().clusters().items()}
+        self.cause("delete_key blue")
+        self.assertRefused(self.world.apply(), re.compile("key replicate"))
+        self.estate.ask("key", "replicate", *DATA.split(), "--source-cluster-id", ids["green"],
+                        "--destination-cluster-id", ids["blue"], as_user=ALICE,
+                        env={f"DESTINATION_{name}": value for name, value in ALICE.items()})
+        self.assertEqual([], self.converge())
+
+    def test_key_store_can_be_moved_to_the_restored_cluster(self):
+        world = self.start()
+        store = world.apply().data["kms"]["key-stores"][0]["key-store-id"]
+        self.cause("restore_cluster green")
+        self.assertRefused(world.apply(), re.compile("update-custom-key-store"))
+        self.estate.lab_command("apply", "-", stdin=json.dumps({"clusters": DECLARED["clusters"]}))
+        self.estate.lab_command("kms", "update-custom-key-store", "--custom-key-store-id", store,
+                                "--cloud-hsm-cluster-id", world.clusters()["green"]["ClusterId"])
         self.assertEqual([], self.converge())
 
     def test_different_copy_gets_a_warning_and_a_new_clone_gets_the_current_key(self):
