@@ -178,8 +178,14 @@ class Estates(JavaTest):
     def test_estate_is_created_again_after_destroy(self):
         self.start()
         self.assertEqual(1, self.keys_after("-Dlocalhsm.jce.estate=kept", "-Dlocalhsm.jce.hsms=1"))
-        self.estate.lab_command("destroy", "--yes", env={**self.unconfigured, "LOCALHSM_HOME": "kept"})
+        kept = {**self.unconfigured, "LOCALHSM_HOME": "kept"}
+        self.estate.lab_command("destroy", "--yes", env=kept)
         self.assertEqual(1, self.keys_after("-Dlocalhsm.jce.estate=kept"))
+        # The provider's own configuration file gets the new cluster, and keeps its settings.
+        self.estate.run("configure-jce", "--enable-clear-key-extraction-in-software", "--enable-ecdh-without-kdf",
+                        env=kept, check=True)
+        self.estate.lab_command("destroy", "--yes", env=kept)
+        self.assertEqual(1, self.keys_after("-Dlocalhsm.jce.estate=kept", "Extraction"))
 
     @local_only("the provider makes a local estate")
     def test_first_successful_login_can_occur_in_a_later_jvm(self):

@@ -5,6 +5,7 @@
 #include "libraries/java/native/call.h"
 
 #include "base/secret.h"
+#include "lab/renewal.h"
 #include "lab/up.h"
 #include "localhsm/config.h"
 #include "localhsm/fault.h"
@@ -117,6 +118,29 @@ static int make_cluster(const struct lab *lab, const char *mode, uint64_t hsms, 
 }
 
 /*
+ * Creates the marker and the cluster. Like 'localhsm up', this function also updates configuration
+ * files that list only deleted clusters, such as the provider's own file after 'localhsm destroy'.
+ */
+static int make_first_cluster(const struct lab *lab, const char *directory, const char *mode,
+    uint64_t hsms, struct error *err)
+{
+	const struct marker marker = marker_of(directory);
+	struct renewal renewal = {.stale = 0};
+	int rc = renewal_begin(lab, &renewal, err);
+
+	if (rc != 0)
+		return rc;
+	if (mkdir(marker.path, S_IRWXU) != 0 && errno != EEXIST)
+		return error_raise(err, ERR_HOME_UNUSABLE, directory, strerror(errno));
+	rc = make_cluster(lab, mode, hsms, err);
+	if (rc != 0) {
+		(void)rmdir(marker.path);
+		return rc;
+	}
+	return renewal_finish(lab, &renewal, err);
+}
+
+/*
  * Creates a cluster for a test, unless a usable cluster already exists. The arguments are the
  * estate's directory, the cluster's mode, and the number of HSMs.
  */
@@ -143,13 +167,8 @@ int run_make_estate(struct call *call)
 		rc = open_lab(&host, &lab, &call->err);
 	if (rc == 0 && config_is_template(host.config))
 		rc = configure_first_cluster(&lab, &call->err);
-	if (rc == 0 && config_is_template(host.config)) {
-		rc = mkdir(marker.path, S_IRWXU) == 0 || errno == EEXIST
-			 ? make_cluster(&lab, mode, hsms, &call->err)
-			 : error_raise(&call->err, ERR_HOME_UNUSABLE, directory, strerror(errno));
-		if (rc != 0)
-			(void)rmdir(marker.path);
-	}
+	if (rc == 0 && config_is_template(host.config))
+		rc = make_first_cluster(&lab, directory, mode, hsms, &call->err);
 	host_close(&host);
 	return rc;
 }
