@@ -85,8 +85,8 @@ struct application {
 	struct file_id root;
 	/*
 	 * The last seen values of LOCALHSM_HOME, LOCALHSM_CLIENT, and CLOUDHSM_CONFIG_FILENAME. A
-	 * relative path isn't resolved again while its variable is unchanged, because a daemon may
-	 * have changed its working directory.
+	 * relative path isn't resolved again while its variable is unchanged and its target exists,
+	 * because a daemon may have changed its working directory.
 	 */
 	char home_text[PATH_MAX], client_text[PATH_MAX], config_text[PATH_MAX];
 	char config_path[PATH_MAX]; /* The absolute form of 'config_text'. */

@@ -66,6 +66,12 @@ static bool is_relative(const char *path)
 	return path[0] != '\0' && path[0] != '/';
 }
 
+/* Returns true if a directory is missing where 'text' first led, but exists where it leads now. */
+static bool is_found_elsewhere(const char *resolved, const char *text)
+{
+	return resolved && !file_exists(resolved) && file_exists(text);
+}
+
 /* Reads the variables that name paths. Returns true if the directories can be looked up again. */
 static bool reread_environment(struct application *application)
 {
@@ -79,7 +85,9 @@ static bool reread_environment(struct application *application)
 		free(path);
 	}
 	return has_new_home || has_new_client ||
-	       (!is_relative(application->home_text) && !is_relative(application->client_text));
+	       (!is_relative(application->home_text) && !is_relative(application->client_text)) ||
+	       is_found_elsewhere(application->host.home.estate, application->home_text) ||
+	       is_found_elsewhere(application->host.home.client, application->client_text);
 }
 
 /*

@@ -499,8 +499,17 @@ class HostProcessTest(lab.LabTest):
         os.environ.update(LOCALHSM_HOME=os.path.relpath(self.estate.home))
         sign()
 
-    def test_relative_paths_are_resolved_again_only_if_their_variables_change(self):
+    def sign_after_chdir_to_the_estate(self, kind):
+        os.makedirs(self.estate.path("other/directory"))
+        os.chdir(self.estate.path("other/directory"))
+        os.environ.update(LOCALHSM_HOME=os.path.relpath(self.estate.home, self.estate.path()))
+        sign = self.signer(kind)
+        os.chdir(self.estate.path())
+        sign()
+
+    def test_relative_paths_are_resolved_again_only_if_necessary(self):
         for function, kind in ((self.sign_after_chdir, "ENGINE"), (self.sign_after_chdir, "PROVIDER"),
+                               (self.sign_after_chdir_to_the_estate, "PROVIDER"),
                                (self.sign_after_setting_the_home, "PROVIDER")):
             if "LOCALHSM_TEST_" + kind in os.environ:
                 with self.subTest(function.__name__, kind=kind):
