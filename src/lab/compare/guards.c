@@ -151,8 +151,8 @@ static const char *explain_kms_user(struct pool *pool, const struct inventory *c
 {
 	return pool_format(pool,
 	    "A KMS key store %s on this user's password, so it isn't safe to change only the user. "
-	    "If the user is locked or differs between HSMs, run 'localhsm check %s %s' to see the "
-	    "whole repair",
+	    "If the user is locked or differs between HSMs, run 'localhsm check' with '%s %s' to "
+	    "see the whole repair",
 	    cluster->n_key_stores > 0 ? "depends" : "might depend",
 	    cluster->twin ? "--inventory" : "--cluster-id",
 	    cluster->twin ? "DIRECTORY" : cluster->cluster_id);

@@ -309,7 +309,7 @@ static void check_shared_cluster(struct script *script)
 		return;
 	script->has_cmu_address = false;
 	flag_for_user(script,
-	    "'configure --cmu' doesn't affect key_mgmt_util, but its translation selects "
+	    "'configure --cmu <IP>' doesn't affect key_mgmt_util, but its translation selects "
 	    "the cluster for all commands. Check that both tools used the same cluster");
 }
 
