@@ -188,18 +188,24 @@ static size_t character_length(struct keyboard *keyboard)
 	return len;
 }
 
+int keyboard_wait(int fd)
+{
+	struct pollfd fds[] = {{.fd = fd, .events = POLLIN}, {.fd = STDOUT_FILENO}};
+
+	if (poll(fds, ARRAY_LENGTH(fds), -1) < 0)
+		return -1;
+	return fds[1].revents == 0;
+}
+
 static int await_byte(struct keyboard *keyboard)
 {
-	struct pollfd fds[] = {{.fd = keyboard->fd, .events = POLLIN}, {.fd = STDOUT_FILENO}};
 	ssize_t n;
 
 	if (keyboard->n_ahead > 0)
 		return 1;
-	if (poll(fds, ARRAY_LENGTH(fds), -1) < 0)
-		return -1;
-	if (fds[1].revents != 0)
-		return 0;
-	n = read(keyboard->fd, keyboard->ahead, 1);
+	n = keyboard_wait(keyboard->fd);
+	if (n > 0)
+		n = read(keyboard->fd, keyboard->ahead, 1);
 	keyboard->n_ahead = n > 0 ? 1 : 0;
 	return (int)n;
 }

@@ -73,6 +73,8 @@ void keyboard_discard(int fd);
  * start of that input is skipped, because it is probably the LF of a pasted CR LF pair.
  */
 bool keyboard_resume(struct keyboard *keyboard);
+/* Returns 1 once input is ready, 0 if standard output loses its reader, or -1 with errno set. */
+int keyboard_wait(int fd);
 /*
  * Returns 1 for a keystroke, 0 at the end of input, or -1 with errno set. The input also ends when
  * standard output loses its reader.

@@ -34,6 +34,8 @@ static bool fill(struct plain *plain)
 {
 	ssize_t n;
 
+	if (isatty(plain->fd) && keyboard_wait(plain->fd) == 0)
+		return false;
 	while ((n = read(plain->fd, plain->chunk, sizeof(plain->chunk))) < 0) {
 		if (errno == EAGAIN) {
 			wait_for_input(plain->fd);

@@ -200,6 +200,12 @@ class JobControlTest(lab.LabTest):
                 self.type(LOGIN + "\r", "Enter password:")
                 self.type(CTRL_C, "no program is reading.*" + SHELL)
 
+    def test_session_without_the_editor_ends_when_its_reader_does(self):
+        with self.open_shell("sh start {} 2>&1 | sh -c 'echo started; head -n 1; sleep 0.2'"):
+            for _ in range(2):
+                self.type(self.launcher.format("interactive") + "\r", r"started\s*\n")
+                self.type("user list\r", SHELL)
+
     def test_piped_session_runs_to_its_end_without_a_reader(self):
         reader, writer = os.pipe()
         os.close(reader)
