@@ -132,6 +132,12 @@ static bool is_pending(const struct config *config, const char *old_path)
 	return json_member(config->root, DIRECTORY_MEMBER) && !file_exists(old_path);
 }
 
+/* Returns true if the path only passes through 'dir', as in "dir/../ca.crt", and still can. */
+static bool leads_outside(const char *path, const char *dir)
+{
+	return strstr(path, "/../") && file_exists(dir) && !path_resolves_within(dir, path);
+}
+
 /*
  * Rewrites the path in the JSON field 'name', replacing 'old_dir' with the current client
  * directory. If 'is_input' is true, the path is rewritten only if the file exists in the new
@@ -140,12 +146,13 @@ static bool is_pending(const struct config *config, const char *old_path)
 static bool relocate_path(const struct config *config, const char *old_dir, struct json *object,
     const char *name, bool is_input)
 {
-	const char *rest = relative_path(config_text(object, name), old_dir);
+	const char *old_path = config_text(object, name);
+	const char *rest = relative_path(old_path, old_dir);
 	char *path = rest ? path_join(config->client_dir, rest) : NULL;
 	bool ok = !rest || path;
 
-	if (path &&
-	    (!is_input || file_exists(path) || is_pending(config, config_text(object, name))))
+	if (path && !leads_outside(old_path, old_dir) &&
+	    (!is_input || file_exists(path) || is_pending(config, old_path)))
 		ok = json_set_text(object, name, path);
 	free(path);
 	return ok;

@@ -44,6 +44,14 @@ class PathTest(LabTest):
                 self.assertEqual(self.run_client("cloudhsm-cli", "user", "list").status, 1)
                 self.move(f"moved-{number}-{turn}")
 
+    def test_path_that_only_passes_through_the_directory_does_not_follow_a_copy(self):
+        self.move("app/client")
+        paths = f"{self.client}/../etc/customerCA.crt", f"{self.client}/../hsm.log"
+        self.run_client("configure-cli", "--hsm-ca-cert", paths[0], "--log-file", paths[1], check=True)
+        shutil.copytree(f"{self.client}/etc", self.estate.path("other/etc"))
+        self.move("other/client", shutil.copytree)
+        self.assertEqual(self.saved_paths(False), paths)
+
     def test_inside_paths_follow_each_move_and_copy(self):
         for is_old in False, True:
             self.saved_paths(is_old)
