@@ -611,11 +611,11 @@ void client_advise_login(struct connection *connection, const char *name, enum u
 	else if (account.differs != 0)
 		error_advise(err,
 		    "The password of %s on %s may differ from the password on %s. Ask %s admin to "
-		    "run "
-		    "'{cli}user change-password{cluster}'. More failed logins can lock the user "
-		    "out.",
+		    "run '{cli}user change-password{cluster}'.%s More failed logins can lock the "
+		    "user out.",
 		    name, connection_name_hsms(connection, account.differs).list,
-		    connection_name_hsms(connection, ~account.differs).list, ADMIN_FOR(role));
+		    connection_name_hsms(connection, ~account.differs).list, ADMIN_FOR(role),
+		    role == ROLE_ADMIN ? ONLY_ADMIN_ADVICE : "");
 	else if (!stray_is_in_password(password))
 		error_advise(
 		    err, "The username %s and the role are correct. Check the password.", name);

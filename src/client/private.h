@@ -374,6 +374,8 @@ struct hsm_ids {
  * password". 'role' is the role of the user who needs help.
  */
 #define ADMIN_FOR(role) ((role) == ROLE_ADMIN ? "another" : "an")
+#define ONLY_ADMIN_ADVICE                                                                          \
+	" If there is no other admin, follow the advice of 'localhsm check' instead."
 /*
  * Returns the IDs of the selected HSMs as a comma-separated list. Bit n of 'mask' selects the HSM
  * connection->links[n]. If no HSM is selected, returns the ID of the first unavailable HSM instead.

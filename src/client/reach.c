@@ -151,8 +151,7 @@ static void advise_refused_login(
 			: "'user change-password'");
 	}
 	if (connection->role == ROLE_ADMIN && remedy != REMEDY_OWN_PASSWORD)
-		bytes_append_text(text,
-		    " If there is no other admin, follow the advice of 'localhsm check' instead.");
+		bytes_append_text(text, ONLY_ADMIN_ADVICE);
 }
 
 static void advise(

@@ -127,6 +127,9 @@ class WarningTest(MissedChangeTest):
         self.expect(self.estate.cli(*alice, as_user=ALICE, check=True).stderr, CHANGED, "ask an admin")
         self.expect(self.estate.cli(*admin, as_user=ADMIN, check=True).stderr, CHANGED, "each old password")
         self.find()
+        refused = self.estate.cli(*admin, as_user=signing.pin("admin", "admin", "Wr0ng-Passw0rd"),
+                                  env={"LOCALHSM_ERROR_DETAIL": "1"})
+        self.assertIn("'localhsm check'", refused.answer["error"]["hint"])
         with Member(self.estate, "admin") as session:
             # The login with the old password succeeds only if the outdated HSM is asked first.
             self.lose(self.first)
