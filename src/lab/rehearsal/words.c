@@ -141,7 +141,7 @@ static void write_rollbacks(const struct movement *movement, struct bytes *out)
 
 		if (site->was_rolled_back)
 			bytes_append_format(out,
-			    site->in_place == IN_PLACE_DONE
+			    site->in_place != IN_PLACE_ROLLED_BACK
 				? " An earlier in-place migration of %s was rolled back."
 				: " The in-place migration of %s was rolled back.",
 			    site->id);

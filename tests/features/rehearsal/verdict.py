@@ -459,6 +459,23 @@ class InPlace(Rehearsal):
         self.clone("--hsm-type", "hsm2m.medium")
         self.assertIn(f"The in-place migration of {self.source} was rolled back.",
                       self.assertOutcome("all-moved", moved="a")["summary"])
+        self.estate.lab_command("set", "lag", "realistic")
+        self.aws("modify-cluster", "--cluster-id", self.source, "--hsm-type", "hsm2m.medium")
+        self.assertIn(f"An earlier in-place migration of {self.source} was rolled back.",
+                      self.assertOutcome("running", moved="a")["summary"])
+
+    def test_clone_of_the_old_type_does_not_need_newer_keys(self):
+        self.use("hsm1")
+        self.generate("a")
+        self.begin()
+        self.clone()
+        self.aws("modify-cluster", "--cluster-id", self.source, "--hsm-type", "hsm2m.medium")
+        self.generate("after")
+        self.assertOutcome("all-moved", moved="a")
+        self.delete(self.source, "after")
+        self.assertOutcome("all-moved", moved="a")
+        self.clone()
+        self.assertOutcome("keys-deleted", moved="a", deleted="after")
 
 
 class Protection(Rehearsal):

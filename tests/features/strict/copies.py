@@ -114,6 +114,29 @@ class FinalState(CopyTest):
             self.assertIn(f"An earlier in-place migration of {self.cluster} was rolled back.",
                           self.report()["migration"]["summary"])
 
+    def test_a_repair_still_counts_after_an_hsm_is_added(self):
+        for repair in self.set_password, lambda: self.estate.ask(
+                "user", "delete", "--username", "bob", "--role", "crypto-user", as_user=ADMIN):
+            self.begin("on")
+            with self.missed_by(1):
+                self.set_password()
+            self.modify()
+            repair()
+            self.estate.lab_command("cloudhsmv2", "create-hsm", "--cluster-id", self.cluster,
+                                    "--availability-zone", "us-east-1a")
+            self.assertEqual(self.verdict(), "all-moved")
+
+    def test_a_user_can_be_repaired_in_two_attempts(self):
+        self.begin("on")
+        with self.missed_by(1):
+            self.estate.make_users("carol")
+        self.modify()
+        with self.missed_by(1):
+            self.estate.make_users("carol")
+        self.assertEqual(self.verdict(), "lost")
+        self.estate.make_users("carol")
+        self.assertEqual(self.verdict(), "all-moved")
+
     def test_a_deleted_clones_loss_counts_only_while_its_own_clone_has_it(self):
         self.begin("on")
         self.estate.lab_command("set", "quota-hsms", "--number", "12")

@@ -61,8 +61,12 @@ static void find_in_place(struct survey *survey, const struct note_row *notes, s
 		struct movement_site *site = &survey->movement->sites[i];
 		const size_t requests = count_type_changes(notes, count, site->id);
 
-		if (site->in_place == IN_PLACE_RUNNING ||
-		    (site->type == site->first_type && requests == 0))
+		if (site->in_place == IN_PLACE_RUNNING) {
+			/* The second request can be the rollback that is still running. */
+			site->was_rolled_back = requests > 2;
+			continue;
+		}
+		if (site->type == site->first_type && requests == 0)
 			continue;
 		site->in_place =
 		    survey->facts[i].migrated_at != 0 ? IN_PLACE_DONE : IN_PLACE_ROLLED_BACK;

@@ -305,8 +305,25 @@ static bool is_part_of_in_place(const struct survey *survey, const struct key_co
 					 : in_place != IN_PLACE_NONE;
 }
 
-/* Returns true if a clone of the cluster was created during the rehearsal, even if it is gone now.
+/*
+ * Returns true if the key's cluster has a destination that should have the key. After an in-place
+ * migration, a cluster of the old HSM type is only a fallback, and doesn't need the newer keys.
  */
+static bool has_destination(const struct survey *survey, const struct key_copy *key)
+{
+	if (site_of(survey, key)->in_place != IN_PLACE_DONE || is_part_of_in_place(survey, key))
+		return site_of(survey, key)->is_source;
+	for (size_t i = 0; i < survey->movement->n_sites; i++) {
+		const struct movement_site *site = &survey->movement->sites[i];
+
+		if (*survey_link(survey, key->site, i) &&
+		    (site->is_kms || site->type != HSM_TYPE_HSM1_MEDIUM))
+			return true;
+	}
+	return false;
+}
+
+/* Returns true if the rehearsal cloned the cluster, even if the clone is gone now. */
 static bool was_cloned(const struct survey *survey, size_t site)
 {
 	for (size_t i = 0; i < survey->movement->n_sites; i++) {
@@ -327,7 +344,7 @@ static void find_outcome_of_original(
 		add_original(survey, material, key, OUTCOME_MOVED)->n_copies =
 		    survey->n_moved - before;
 	} else if (exists_anywhere(survey, material, key)) {
-		if (site->is_source)
+		if (has_destination(survey, key))
 			add_unmoved(survey, material, key,
 			    may_have_copy(survey, key, false) ? OUTCOME_UNKNOWN : OUTCOME_LEFT);
 		else if (was_imported(material, key))
@@ -335,8 +352,8 @@ static void find_outcome_of_original(
 	} else if (!site->is_kms) {
 		survey->has_lost_copied_key |=
 		    key->is_preexisting && (key->was_exported || was_cloned(survey, key->site));
-		if (key->is_preexisting || site->is_source || is_part_of_in_place(survey, key) ||
-		    site->is_deleted)
+		if (key->is_preexisting || has_destination(survey, key) ||
+		    is_part_of_in_place(survey, key) || site->is_deleted)
 			add_unmoved(survey, material, key, OUTCOME_DELETED);
 		else
 			survey->movement->n_temporary++;

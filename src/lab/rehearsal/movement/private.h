@@ -24,6 +24,8 @@ struct protections {
 	const char *users, *with_mfa, *registered;
 	/* The users' public keys in hexadecimal. Available only for the cluster's current state. */
 	const char *signing_keys;
+	/* The users who exist on every HSM. Available only for the cluster's current state. */
+	const char *on_every_hsm;
 };
 
 /*

@@ -4,9 +4,11 @@
 #include "localhsm/key.h"
 #include "partition/audit-names.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #define USER_CREATION (AUDIT_BIT(AUDIT_CREATE_USER) | AUDIT_BIT(AUDIT_CREATE_CO))
+#define USER_DELETION AUDIT_BIT(AUDIT_DELETE_USER)
 
 /*
  * The changes that repair each kind of loss. The remaining kinds have no entry, because the journal
@@ -14,14 +16,14 @@
  */
 static const uint64_t repairs[LACK_KINDS] = {
     [LACK_USER] = USER_CREATION,
-    [LACK_PASSWORD] = USER_CREATION | AUDIT_BIT(AUDIT_CHANGE_PSWD),
-    [LACK_UNLOCKED] = USER_CREATION | AUDIT_BIT(AUDIT_CHANGE_PSWD),
+    [LACK_PASSWORD] = USER_CREATION | USER_DELETION | AUDIT_BIT(AUDIT_CHANGE_PSWD),
+    [LACK_UNLOCKED] = USER_CREATION | USER_DELETION | AUDIT_BIT(AUDIT_CHANGE_PSWD),
     [LACK_REGISTRATION] = AUDIT_BIT(AUDIT_REGISTER_PUBLIC_KEY) | AUDIT_BIT(AUDIT_REGISTER_MFA) |
 			  AUDIT_BIT(AUDIT_DEREGISTER_MFA),
     [LACK_QUORUM_VALUE] = AUDIT_BIT(AUDIT_SET_M_VALUE),
     [LACK_MTLS] = AUDIT_BIT(AUDIT_SET_POLICY),
     [LACK_KEY] = AUDIT_BIT(AUDIT_INSERT_MASKED_OBJECT),
-    [LACK_USER_DELETION] = AUDIT_BIT(AUDIT_DELETE_USER),
+    [LACK_USER_DELETION] = USER_DELETION,
     [LACK_KEY_DELETION] = AUDIT_BIT(AUDIT_TOMBSTONE_OBJECT),
 };
 
@@ -47,15 +49,50 @@ static bool is_same_item(const struct journal_change *change, const struct lack 
 	       (strlen(name) == len && strncmp(change->name, name, len) == 0);
 }
 
+/* Returns the net number of HSMs that the commands after 'command' added to the cluster. */
+static size_t count_added_hsms(const struct journal_report *journal,
+    const struct journal_command *command, const char *cluster_id)
+{
+	size_t created = 0, deleted = 0;
+
+	while (++command < journal->commands + journal->n_commands) {
+		for (size_t i = 0; i < command->n_changes; i++) {
+			const struct journal_change *change = &command->changes[i];
+
+			if (strcmp(change->cluster_id, cluster_id) != 0)
+				continue;
+			created += strcmp(change->what, "CreateHsm") == 0;
+			deleted += strcmp(change->what, "DeleteHsm") == 0;
+		}
+	}
+	return created > deleted ? created - deleted : 0;
+}
+
+static bool has_user(const char *list, const char *name)
+{
+	char word[USERNAME_MAX + 3];
+
+	(void)snprintf(word, sizeof(word), " %s ", name);
+	return list && strstr(list, word);
+}
+
 static bool is_repair(const struct survey *survey, size_t site, const struct lack *lack,
     const struct journal_command *command)
 {
+	const struct site_facts *facts = &survey->facts[site];
+	const char *cluster_id = survey->movement->sites[site].id;
+
 	for (size_t i = 0; i < command->n_changes; i++) {
 		const struct journal_change *change = &command->changes[i];
 
-		if (strcmp(change->cluster_id, survey->movement->sites[site].id) == 0 &&
-		    change->hsms >= survey->facts[site].n_hsms && is_same_item(change, lack) &&
-		    survey_change_is_among(change, repairs[lack->kind]))
+		if (strcmp(change->cluster_id, cluster_id) != 0 || !is_same_item(change, lack) ||
+		    !survey_change_is_among(change, repairs[lack->kind]))
+			continue;
+		if (change->hsms + count_added_hsms(survey->journal, command, cluster_id) >=
+		    facts->n_hsms)
+			return true;
+		/* A repeated 'user create' changes only the HSMs that the first attempt missed. */
+		if (lack->kind == LACK_USER && has_user(facts->last.on_every_hsm, lack->name))
 			return true;
 	}
 	return false;

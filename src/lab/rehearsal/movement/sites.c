@@ -169,12 +169,13 @@ static int read_protections(struct pool *pool, const struct partitions *contents
     enum extreme extreme, struct protections *protections, struct error *err)
 {
 	struct bytes users = BYTES_INIT, with_mfa = BYTES_INIT, registered = BYTES_INIT;
-	struct bytes signing_keys = BYTES_INIT;
+	struct bytes signing_keys = BYTES_INIT, on_every_hsm = BYTES_INIT;
 	struct merged_users merged = {NULL, 0};
 	int rc = merged_users_list(contents->hsms, contents->count, &merged, err);
 
 	read_policies(contents, extreme, protections);
 	bytes_append_char(&users, ' ');
+	bytes_append_char(&on_every_hsm, ' ');
 	bytes_append_char(&with_mfa, ' ');
 	bytes_append_char(&registered, ' ');
 	for (size_t i = 0; rc == 0 && i < merged.count; i++) {
@@ -187,6 +188,8 @@ static int read_protections(struct pool *pool, const struct partitions *contents
 		if (merged.users[i].registration_differs)
 			rc = read_registrations(contents, extreme, user, err);
 		bytes_append_format(&users, "%s ", user->name);
+		if (merged.users[i].holders == contents->count)
+			bytes_append_format(&on_every_hsm, "%s ", user->name);
 		if (user->mfa)
 			bytes_append_format(&with_mfa, "%s ", user->name);
 		if (user->quorum)
@@ -194,6 +197,7 @@ static int read_protections(struct pool *pool, const struct partitions *contents
 	}
 	merged_users_done(&merged);
 	protections->users = pool_take(pool, &users);
+	protections->on_every_hsm = pool_take(pool, &on_every_hsm);
 	protections->with_mfa = pool_take(pool, &with_mfa);
 	protections->registered = pool_take(pool, &registered);
 	protections->signing_keys = pool_take(pool, &signing_keys);
