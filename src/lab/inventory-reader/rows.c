@@ -11,7 +11,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define WORD_MAX 64
+#define WORD_MAX 96
+
+/* A copied backup has more columns, so its BACKUPS row is read a second time with this type. */
+#define BACKUP_COPY "backup copy"
 
 /*
  * Assigns a JSON field name to each value in the AWS CLI's text output, based on a wildcard
@@ -31,6 +34,10 @@ static const struct text_column {
     {"BACKUPS", "[0-9][0-9][0-9][0-9]*", "CreateTimestamp", true},
     {"BACKUPS", "True", "NeverExpires"},
     {"BACKUPS", "[[:upper:]][[:upper:]]*", "BackupState"},
+    {"BACKUPS", "arn:*", "BackupArn"},
+    {"BACKUPS", "*-*-[0-9]", "SourceRegion"},
+    {BACKUP_COPY, "backup-*", "SourceBackup", true},
+    {BACKUP_COPY, "[0-9][0-9][0-9][0-9]*", "CopyTimestamp"},
     {"CLUSTERS", "[0-9][0-9][0-9][0-9]*", "CreateTimestamp"},
     {"CLUSTERS", "backup-*", "SourceBackupId"},
     {"CLUSTERS", "sg-*", "SecurityGroup"},
@@ -51,8 +58,8 @@ struct parser {
 	const struct reader_sink *sink;
 	size_t line;
 	struct json *response;
-	/* The cluster that the following rows belong to, or NULL. It is owned by 'response'. */
-	struct json *cluster;
+	/* The resource that the following rows belong to, if any. It is owned by 'response'. */
+	struct json *cluster, *backup;
 };
 
 static void report(const struct parser *parser, enum reader_finding finding)
@@ -164,9 +171,9 @@ static void read_subnets(const struct parser *parser, const char *at)
 	}
 }
 
-static void read_tag(const struct parser *parser, const char *at)
+static void read_tag(const struct parser *parser, struct json *resource, const char *at)
 {
-	struct json *tag = add_element(parser, parser->cluster, "TagList");
+	struct json *tag = add_element(parser, resource, "TagList");
 	const char *start = reader_skip_blanks(at);
 	size_t len = strcspn(start, *at == '\t' ? "\t" : " ");
 	const char *value = reader_skip_blanks(start + len);
@@ -184,19 +191,19 @@ static void read_tag(const struct parser *parser, const char *at)
 }
 
 /*
- * Finishes the current cluster. The SUBNETMAPPING row comes after the HSM rows, so if it is
- * missing, the output was truncated and HSMs may be missing too.
+ * Finishes the current cluster or backup. The SUBNETMAPPING row comes after the HSM rows, so if it
+ * is missing, the output was truncated and HSMs may be missing too.
  */
-static void end_cluster(struct parser *parser)
+static void end_resource(struct parser *parser)
 {
 	if (parser->cluster && !json_member(parser->cluster, "SubnetMapping"))
 		report(parser, FINDING_DAMAGED);
-	parser->cluster = NULL;
+	parser->cluster = parser->backup = NULL;
 }
 
 static void end_response(struct parser *parser)
 {
-	end_cluster(parser);
+	end_resource(parser);
 	if (parser->response)
 		parser->sink->value(parser->sink->context, parser->response);
 	json_free(parser->response);
@@ -205,7 +212,7 @@ static void end_response(struct parser *parser)
 
 static struct json *add_item(struct parser *parser, const char *list)
 {
-	end_cluster(parser);
+	end_resource(parser);
 	if (!json_member(parser->response, list)) {
 		end_response(parser);
 		parser->response = json_new_object();
@@ -225,7 +232,7 @@ static void read_cluster_part(const struct parser *parser, const char *row, cons
 	else if (strcmp(row, "SUBNETMAPPING") == 0 && !json_member(cluster, "SubnetMapping"))
 		read_subnets(parser, at);
 	else if (strcmp(row, "TAGLIST") == 0)
-		read_tag(parser, at);
+		read_tag(parser, cluster, at);
 }
 
 /*
@@ -256,7 +263,12 @@ static void read_row(struct parser *parser, const char *row, const char *at)
 		set(parser, parser->cluster, "Hsms", json_new_array());
 		fill(parser, parser->cluster, row, at);
 	} else if (strcmp(row, "BACKUPS") == 0 && (strstr(at, "backup-") || strstr(at, "arn:"))) {
-		fill(parser, add_item(parser, "Backups"), row, at);
+		parser->backup = add_item(parser, "Backups");
+		fill(parser, parser->backup, row, at);
+		if (json_member(parser->backup, "SourceRegion"))
+			fill(parser, parser->backup, BACKUP_COPY, at);
+	} else if (strcmp(row, "TAGLIST") == 0 && parser->backup) {
+		read_tag(parser, parser->backup, at);
 	} else if (strcmp(row, "NEXTTOKEN") == 0 && parser->response) {
 		set(parser, parser->response, "NextToken", json_new_string(at));
 		end_response(parser);

@@ -94,6 +94,8 @@ class RoundTrip(LabTest):
                     each.ask("cluster", "mtls", "list-trust-anchors", as_user=ADMIN))
 
         self.assertEqual(facts(self.twin_of(inventory, "copies-twin")[0]), facts(estate))
+        estate.shell("localhsm cloudhsmv2 describe-backups --region us-west-2 --output text >lists/backups.json")
+        self.assertEqual(facts(self.twin_of(inventory, "twin-from-text")[0]), facts(estate))
         copy, = facts(estate)[0]["Backups"]
         del copy["BackupArn"]
         estate.write("lists/backups.json", json.dumps({"Backups": [copy]}))
