@@ -152,7 +152,8 @@ int baseline_run_first(struct setup *setup, struct drill_trial *trial, struct er
 		if (rc == 0)
 			rc = adapt_isolation(setup, trial->runs, &has_adapted, err);
 		if (rc == 0 && !has_adapted && trial->runs[0].status != 0)
-			rc = isolation_leave_user_namespace(setup, &has_adapted, err);
+			rc = isolation_leave_user_namespace(
+			    setup, find_last_message(trial->runs[0].output), &has_adapted, err);
 		if (rc != 0 || !has_adapted)
 			return rc;
 		(void)trial_path(setup, 0, "", path);

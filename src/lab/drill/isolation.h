@@ -35,9 +35,11 @@ MUST_CHECK int isolation_allow_rename(
 /*
  * After the first baseline run has failed, gives up the mounts if they needed a user namespace of
  * their own, and if Landlock can guard the same originals. Sets '*has_changed' if it did so.
+ * 'message' is the run's last message, or NULL. The warning quotes that message, because the next
+ * run can fail for another reason.
  */
 MUST_CHECK int isolation_leave_user_namespace(
-    const struct setup *setup, bool *has_changed, struct error *err);
+    const struct setup *setup, const char *message, bool *has_changed, struct error *err);
 /*
  * After the first baseline run has failed, tries another treatment of the targets of the user's
  * links. Sets '*has_changed' to false if there is nothing left to try.

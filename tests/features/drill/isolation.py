@@ -1156,6 +1156,12 @@ class NetworkOptionTest(OutsideCase):
             script = f"{sys.executable} -ISc '{connect}' {self.user}/db; rm {self.secret} || :"
             self.keeps_originals([WITH_MOUNTS["user"]], script, "--network")
 
+    @unittest.skipIf(LANDLOCK_VERSION < 3, "it needs Landlock")
+    def test_second_attempt_does_not_hide_the_commands_own_error(self):
+        result = self.start(WITH_MOUNTS["user"], f"rm {self.secret} && echo REGION is not set; exit 1", "drill",
+                            *ONE_TRIAL, "--network")
+        self.assertIn('last message was "REGION is not set"', result.stderr)
+
 
 @unittest.skipUnless("root" in WITH_MOUNTS, "it needs mount namespaces")
 class SudoTest(OutsideCase):

@@ -522,7 +522,8 @@ int isolation_allow_rename(const struct setup *setup, bool *has_changed, struct 
 	    "the command needs a rename or hard link that fails in a mount namespace", err);
 }
 
-int isolation_leave_user_namespace(const struct setup *setup, bool *has_changed, struct error *err)
+int isolation_leave_user_namespace(
+    const struct setup *setup, const char *message, bool *has_changed, struct error *err)
 {
 	struct isolation *isolation = setup->isolation;
 
@@ -534,6 +535,11 @@ int isolation_leave_user_namespace(const struct setup *setup, bool *has_changed,
 	    "The command failed in the drill's namespaces. With --network, it might need a "
 	    "Unix socket or a program such as ssh that doesn't work there. The drill tries "
 	    "again without mounts, which protects your files less well");
+	if (message)
+		isolation_warn(
+		    setup, pool_format(setup->pool,
+			       "In the drill's namespaces, the command's last message was \"%s\"",
+			       obstacles_quote(setup->pool, message)));
 	isolation->has_tried_originals = false;
 	return give_up_mounts(setup, true, "the command failed in a mount namespace", err);
 }
