@@ -2,8 +2,9 @@
  * Updates the paths in a client configuration after its directory has moved, for example because a
  * volume is mounted in a different place. The configuration contains absolute paths, so a file
  * records the directory in which it was saved. Only the paths inside that directory follow a move.
+ * The record is an empty string if no path is inside the directory.
  *
- * If a file has no such record, we infer the old directory from the default paths of the log file
+ * If a file has no valid record, we infer the old directory from the default paths of the log file
  * and the CA file. A user's own directory can have the same layout, so the inference also needs
  * evidence from the file system.
  */
@@ -173,24 +174,48 @@ static bool relocate_all(struct config *config, const char *old_dir)
 	return ok;
 }
 
+static bool is_inside(const char *path, const char *dir)
+{
+	return relative_path(path, dir) != NULL;
+}
+
+/* Returns true if the path must follow a move of 'dir', or could be mistaken for one that must. */
+static bool may_follow(const char *path, const char *dir)
+{
+	return is_inside(path, dir) || client_dir_length(path) > 0;
+}
+
+static bool any_path(
+    const struct config *config, bool (*test)(const char *path, const char *dir), const char *dir)
+{
+	for (size_t i = 0; i < config_cluster_count(config); i++) {
+		const struct json *cluster = config_cluster(config, i);
+
+		for (size_t j = 0; j < ARRAY_LENGTH(file_members); j++) {
+			if (test(config_text(cluster, file_members[j]), dir))
+				return true;
+		}
+	}
+	return test(config_log_file(config), dir);
+}
+
 int config_follow_move(struct config *config, struct error *err)
 {
 	const char *old_dir = config_text(config->root, DIRECTORY_MEMBER);
 	char inferred[PATH_MAX];
 
-	if (!old_dir || old_dir[0] != '/')
+	if (old_dir && old_dir[0] == '\0') {
+		old_dir = config->client_dir;
+	} else if (!old_dir || old_dir[0] != '/' || !any_path(config, is_inside, old_dir)) {
+		/* An earlier release updates the paths after a move, but keeps the old record. */
+		json_remove(config->root, DIRECTORY_MEMBER);
 		old_dir = infer_old_dir(config, inferred) ? inferred : config->client_dir;
+	}
 	if (strcmp(old_dir, config->client_dir) != 0 && has_moved(config, old_dir) &&
 	    !relocate_all(config, old_dir))
 		return error_raise(err, ERR_MEMORY);
 	json_remove(config->root, DIRECTORY_MEMBER);
 	return 0;
-}
-
-/* Returns true if the path must follow a move, or could be mistaken for one that must. */
-static bool may_follow(const struct config *config, const char *path)
-{
-	return relative_path(path, config->client_dir) || client_dir_length(path) > 0;
 }
 
 /* A file that only the configure tools wrote should look like AWS's wherever possible. */
@@ -203,20 +228,14 @@ static bool needs_record(const struct config *config)
 	/* The default log path already shows the directory. */
 	if (relative_path(log, config->client_dir))
 		return client_dir_length(log) != strlen(config->client_dir);
-	for (size_t i = 0; i < config_cluster_count(config); i++) {
-		const struct json *cluster = config_cluster(config, i);
-
-		for (size_t j = 0; j < ARRAY_LENGTH(file_members); j++) {
-			if (may_follow(config, config_text(cluster, file_members[j])))
-				return true;
-		}
-	}
-	return may_follow(config, log);
+	return any_path(config, may_follow, config->client_dir);
 }
 
 bool config_record_directory(const struct config *config, struct json *root)
 {
-	return !needs_record(config) || json_set_text(root, DIRECTORY_MEMBER, config->client_dir);
+	const char *dir = any_path(config, is_inside, config->client_dir) ? config->client_dir : "";
+
+	return !needs_record(config) || json_set_text(root, DIRECTORY_MEMBER, dir);
 }
 
 const char *config_default_name(const char *path)

@@ -60,6 +60,17 @@ class PathTest(LabTest):
                 self.assertEqual(self.saved_paths(is_old),
                                  (f"{self.client}/etc/customerCA.crt", f"{self.client}/run/cloudhsm-cli.log"))
 
+    def test_paths_follow_a_move_after_an_earlier_release_has_updated_them(self):
+        for name in "elsewhere", None:
+            self.saved_paths(False)
+            first = self.client
+            self.move("mounted")
+            file = pathlib.Path(self.client, "etc/cloudhsm-cli.cfg")
+            file.write_text(file.read_text("utf-8").replace(f"{first}/", f"{self.client}/"), "utf-8")
+            self.move(name or first)
+            self.assertEqual(self.saved_paths(False),
+                             (f"{self.client}/etc/customerCA.crt", f"{self.client}/run/cloudhsm-cli.log"))
+
     def test_ca_file_follows_without_the_log(self):
         log = self.estate.path("app/run/cloudhsm-cli.log")
         shutil.copy(f"{self.client}/etc/customerCA.crt", f"{self.client}/own.pem")
