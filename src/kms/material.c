@@ -324,7 +324,10 @@ int kms_material_promote(
 
 	material->is_pending = false;
 	material->on_demand = true;
-	return rc == 0 ? put_current(store, key, material, err) : rc;
+	if (rc == 0)
+		rc = put_current(store, key, material, err);
+	/* Older material might have expired or been deleted during the rotation. */
+	return rc == 0 ? update_has_material(store, key, err) : rc;
 }
 
 /* Adds or updates the replica's row for one version of the primary key's material. */

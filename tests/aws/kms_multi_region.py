@@ -367,6 +367,25 @@ class ImportTest(RegionsTest):
             self.call("RotateKeyOnDemand", KeyId=generated)
             self.assertEqual(completed, len(self.call("ListKeyRotations", KeyId=generated)["Rotations"]))
 
+    def test_deleting_the_current_material_during_a_rotation(self):
+        for setting, value, default in ("strict", "on", "off"), ("lag", "realistic", "none"):
+            with self.subTest(setting):
+                key, first = self.make(Origin="EXTERNAL")[0], os.urandom(32)
+                wrapped = self.wrapped(key, HOME, first)
+                current = self.call("ImportKeyMaterial", **wrapped)["KeyMaterialId"]
+                blob = self.kms.encrypt(KeyId=key, Plaintext=b"text")["CiphertextBlob"]
+                self.bring(key, HOME, os.urandom(32), ImportType="NEW_KEY_MATERIAL")
+                self.estate.lab_command("set", setting, value)
+                self.addCleanup(self.estate.lab_command, "set", setting, default)
+                self.call("RotateKeyOnDemand", KeyId=key)
+                self.assertEqual(current, self.call("DeleteImportedKeyMaterial", KeyId=key)["KeyMaterialId"])
+                self.pass_time("5m")
+                self.assertEqual([("NON_CURRENT", "PENDING_IMPORT"), ("CURRENT", "IMPORTED")],
+                                 self.materials(key, HOME))
+                self.assertEqual("PendingImport", self.state(key))
+                self.call("ImportKeyMaterial", **wrapped)
+                self.assertEqual(b"text", self.kms.decrypt(CiphertextBlob=blob)["Plaintext"])
+
     def test_rotation_requires_the_new_material_in_every_region(self):
         key, first, second = self.replicated(Origin="EXTERNAL"), os.urandom(32), os.urandom(32)
         current = ("CURRENT", "IMPORTED")

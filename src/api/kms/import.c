@@ -486,11 +486,15 @@ static int delete_material(
     struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
 {
 	const char *id = input_text(input, "KeyMaterialId");
-	struct kms_key key;
+	struct kms_key key, shown;
 	int rc = kms_begin(estate, input, KMS_ACTIONS, &key, err);
 
+	/* The default is the material that clients see as current. */
+	shown = key;
+	if (rc == 0)
+		rc = kms_delay_rotation(estate_store(estate), &shown, err);
 	if (!id)
-		id = key.material;
+		id = shown.material;
 	if (rc == 0)
 		rc = kms_check_origin(&key, KMS_ORIGIN_EXTERNAL, err);
 	if (rc == 0)
