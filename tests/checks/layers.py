@@ -60,7 +60,7 @@ LAYERS = {
     "src/lab/run": [],
     "src/lab/status": ["src/lab/document"],
     "src/lab/status/page": [],
-    "src/lab/status/read": ["src/store", "src/partition", "src/topology", "src/kms", "src/lab/inventory"],
+    "src/lab/status/read": ["src/store", "src/partition", "src/topology", "src/kms", "src/estate", "src/lab/inventory"],
     "src/lab/translate": [],
     "src/lab/twin": ["src/lab/document"],
     "src/lab/twin/facts": ["src/crypto", "src/partition", "src/estate", "src/lab/inventory-reader"],

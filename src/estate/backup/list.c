@@ -40,29 +40,9 @@ static bool is_wanted(const struct describe_backups_request *request, const stru
  * A search by neverExpires omits a backup that has already expired, unless the search also names
  * the backup's state or ID. This is the guess EXPIRED_BACKUP_FILTER.
  */
-static int check_omitted(struct store *store, const struct describe_backups_request *request,
-    const struct backup_row *row, bool *is_omitted, struct error *err)
+static bool omits_expired(const struct describe_backups_request *request)
 {
-	struct cluster_row cluster;
-	struct backup_row *rows = NULL;
-	size_t count = 0;
-	bool found = false;
-	int rc = 0;
-
-	*is_omitted = false;
-	if (row->state == BACKUP_PENDING_DELETION && request->n_never_expires > 0 &&
-	    request->n_states == 0 && request->n_backup_ids == 0)
-		rc = store_cluster_get(store, row->cluster_id, &cluster, &found, err);
-	if (rc != 0 || !found)
-		return rc;
-	rc = store_backup_list_of(store, row->cluster_id, &rows, &count, err);
-	for (size_t i = 0; i < count; i++) {
-		if (strcmp(rows[i].backup_id, row->backup_id) == 0)
-			*is_omitted = backup_has_expired(&cluster, rows, count, i);
-	}
-	free(rows);
-	cluster_row_done(&cluster);
-	return rc;
+	return request->n_never_expires > 0 && request->n_states == 0 && request->n_backup_ids == 0;
 }
 
 int estate_view_backup(struct estate *estate, const struct backup_row *row,
@@ -124,14 +104,15 @@ static int fill_page(struct estate *estate, const struct describe_backups_reques
 	for (size_t i = 0; i < n_rows && rc == 0; i++) {
 		const struct backup_row *row = &rows[i];
 		struct backup_view *view = &page->views[page->count];
-		bool is_omitted;
+		bool is_omitted = false;
 
 		if (strcmp(row->region, estate->region) != 0 ||
 		    !page_mark_passed(
 			&page->begin, row->created, row->backup_id, request->sort_ascending) ||
 		    !is_wanted(request, row))
 			continue;
-		rc = check_omitted(estate->store, request, row, &is_omitted, err);
+		if (omits_expired(request))
+			rc = backup_read_expired(estate->store, row->backup_id, &is_omitted, err);
 		if (rc != 0 || is_omitted)
 			continue;
 		if (page->count == page->limit)

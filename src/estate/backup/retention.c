@@ -46,6 +46,31 @@ bool backup_has_expired(const struct cluster_row *cluster, const struct backup_r
 	return false;
 }
 
+int backup_read_expired(
+    struct store *store, const char *backup_id, bool *has_expired, struct error *err)
+{
+	struct cluster_row cluster;
+	struct backup_row backup, *rows = NULL;
+	size_t count = 0;
+	bool found = false;
+	int rc = store_backup_get(store, backup_id, &backup, &found, err);
+
+	*has_expired = false;
+	if (rc != 0 || !found || backup.state != BACKUP_PENDING_DELETION)
+		return rc;
+	rc = store_cluster_get(store, backup.cluster_id, &cluster, &found, err);
+	if (rc != 0 || !found)
+		return rc;
+	rc = store_backup_list_of(store, backup.cluster_id, &rows, &count, err);
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		if (strcmp(rows[i].backup_id, backup_id) == 0)
+			*has_expired = backup_has_expired(&cluster, rows, count, i);
+	}
+	free(rows);
+	cluster_row_done(&cluster);
+	return rc;
+}
+
 /*
  * Returns the time of the next periodic backup. After the clock has jumped, skips the backups that
  * would already have been permanently deleted.

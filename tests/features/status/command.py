@@ -338,6 +338,13 @@ class StatusTest(LabTest):
         self.assertIn(f"\n  Keys: {', '.join(labels[:8])} and 2 more\n", self.screen())
         self.assertIn(f"\n  Keys: {', '.join(labels)}\n", self.screen("--all"))
 
+    def test_a_deleted_backup_is_in_progress_but_an_expired_one_is_not(self):
+        self.estate.lab_command("clock", "advance", "--by", "100d")
+        self.assertEqual(self.status()["in-progress"], [])
+        backup = self.estate.lab_command("cloudhsmv2", "describe-backups").answer["Backups"][0]["BackupId"]
+        self.estate.lab_command("cloudhsmv2", "delete-backup", "--backup-id", backup)
+        self.assertEqual([task["resource-id"] for task in self.status()["in-progress"]], [backup])
+
     def test_status_shows_clones_pending_tasks_kms_clock_and_settings(self):
         self.estate.lab_command("clock", "advance", "--by", "25h")
         backup = self.estate.newest_backup()

@@ -1,6 +1,7 @@
 /* Reads the backups and the AWS operations in progress for the status output. */
 #include "lab/status/read/private.h"
 
+#include "estate/backup/retention.h"
 #include "store/rows/summary.h"
 
 #include <stdlib.h>
@@ -78,8 +79,13 @@ int status_add_tasks(struct collector *collector, struct error *err)
 		const char *what = task_texts[rows[i].kind];
 		const char *region = what ? region_of(status, rows[i].resource_id) : NULL;
 		struct status_task *task;
+		bool has_expired = false;
 
-		if (!region)
+		/* A backup expires every day, so the list would otherwise never become empty. */
+		if (region && rows[i].kind == TASK_BACKUP_PURGED)
+			rc = backup_read_expired(
+			    collector->store, rows[i].resource_id, &has_expired, err);
+		if (!region || has_expired)
 			continue;
 		task = POOL_ADD(&status->pool, status->tasks, status->n_tasks);
 		SET_TEXT(task->resource_id, rows[i].resource_id);
