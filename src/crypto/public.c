@@ -30,12 +30,14 @@ static bool append_number(const EVP_PKEY *key, const char *name, struct bytes *o
 /* Fills the point as a DER OCTET STRING, and its own length. */
 static bool fill_point(EVP_PKEY *key, struct crypto_public_info *info)
 {
+	/* Before OpenSSL 3.0.8, an EC key's OSSL_PKEY_PARAM_PUB_KEY is always compressed. */
+	const char *name =
+	    crypto_is_ed25519(key) ? OSSL_PKEY_PARAM_PUB_KEY : OSSL_PKEY_PARAM_ENCODED_PUBLIC_KEY;
 	unsigned char point[POINT_MAX];
 	size_t len = 0;
 
 	if (!crypto_make_canonical(key) ||
-	    EVP_PKEY_get_octet_string_param(
-		key, OSSL_PKEY_PARAM_PUB_KEY, point, sizeof(point), &len) != 1)
+	    EVP_PKEY_get_octet_string_param(key, name, point, sizeof(point), &len) != 1)
 		return false;
 	crypto_append_der(&info->ec_point, V_ASN1_OCTET_STRING, point, len);
 	info->type = KEY_EC;

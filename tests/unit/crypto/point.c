@@ -1,6 +1,7 @@
 /*
  * Tests that an EC point is accepted either raw or wrapped in a DER OCTET STRING. The two encodings
- * can be confused because both start with the byte 0x04.
+ * can be confused because both start with the byte 0x04. Also tests that a key's own point is
+ * uncompressed with every version of OpenSSL.
  */
 #include "crypto/crypto.h"
 
@@ -9,9 +10,44 @@
 #include "localhsm/key-numbers.h"
 #include "unit.h"
 
+#include <dlfcn.h>
+#include <openssl/core_names.h>
+#include <openssl/evp.h>
 #include <string.h>
 
 #define TRIES_MAX 20000
+
+/* Imitates OpenSSL before 3.0.8, where an EC key's OSSL_PKEY_PARAM_PUB_KEY is always compressed. */
+int EVP_PKEY_get_octet_string_param(const EVP_PKEY *pkey, const char *key_name, unsigned char *buf,
+    size_t max_buf_sz, size_t *out_sz)
+{
+	int (*real)(const EVP_PKEY *, const char *, unsigned char *, size_t, size_t *) = NULL;
+
+	*(void **)&real = dlsym(RTLD_NEXT, "EVP_PKEY_get_octet_string_param");
+	if (real(pkey, key_name, buf, max_buf_sz, out_sz) != 1)
+		return 0;
+	if (strcmp(key_name, OSSL_PKEY_PARAM_PUB_KEY) == 0 && buf && buf[0] == 0x04) {
+		buf[0] = (buf[*out_sz - 1] & 1) != 0 ? 0x03 : 0x02;
+		*out_sz = (*out_sz + 1) / 2;
+	}
+	return 1;
+}
+
+START_TEST(generated_point_is_uncompressed)
+{
+	struct secret material = SECRET_INIT;
+	struct bytes spki = BYTES_INIT;
+	struct crypto_public_info info;
+
+	ck_assert_int_eq(crypto_generate(EC_SPEC(CURVE_SECP256R1), &material, &spki, NULL), 0);
+	ck_assert_int_eq(crypto_public_info(spki.data, spki.len, &info, NULL), 0);
+	ck_assert_uint_eq(info.length_bytes, 65);
+	ck_assert_mem_eq(info.ec_point.data + 2, spki.data + spki.len - 65, 65);
+	crypto_public_info_done(&info);
+	bytes_done(&spki);
+	secret_done(&material);
+}
+END_TEST
 
 /*
  * Generates a P-256 key whose raw point looks like an OCTET STRING, because the byte after the
@@ -98,6 +134,7 @@ int main(void)
 	Suite *suite = suite_create("crypto-point");
 	TCase *tests = tcase_create("crypto-point");
 
+	tcase_add_test(tests, generated_point_is_uncompressed);
 	tcase_add_test(tests, ecdh_accepts_raw_and_der_points);
 	tcase_add_test(tests, public_key_import_accepts_raw_and_der_points);
 	suite_add_tcase(suite, tests);
