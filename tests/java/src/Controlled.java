@@ -20,6 +20,7 @@ import java.security.InvalidKeyException;
 import java.security.Key;
 import java.security.KeyPair;
 import java.security.KeyStore;
+import java.security.KeyStoreException;
 import java.security.Provider;
 import java.security.Security;
 import java.security.cert.Certificate;
@@ -135,6 +136,7 @@ class Controlled extends Program {
         sameKey(clear, store.getKey(map("LABEL", "added again", "TOKEN", true)));
         store.store(null, null);
 
+        store.deleteEntry("lost");
         store.setKeyEntry("lost", clear, null, null);
         estate.throttle(4);
         file.reset();
@@ -157,7 +159,12 @@ class Controlled extends Program {
         check(!store.containsAlias("web"), "the alias is free");
         store.store(null, null);
         addAndDestroy.run();
-        store.setKeyEntry("web", new SecretKeySpec(random(16), "AES"), null, null);
+        // A deleted key looks like another user's key, so only deleteEntry may discard its certificates.
+        Action addSecret = () -> store.setKeyEntry("web", new SecretKeySpec(random(16), "AES"), null, null);
+        refused(KeyStoreException.class, "is in use", addSecret);
+        same(chain[0], store.getCertificate("web"));
+        store.deleteEntry("web");
+        addSecret.run();
         same(null, store.getCertificateChain("web"));
         store.store(null, null);
     }

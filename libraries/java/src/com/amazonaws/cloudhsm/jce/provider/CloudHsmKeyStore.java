@@ -45,8 +45,8 @@ public class CloudHsmKeyStore extends KeyStoreSpi {
     private static final String UNIQUE_LABELS = "Set a different KeyAttribute.LABEL for each key, including the two"
             + " keys of a pair. " + CHANGE_LABEL.formatted("REFERENCE");
     private static final String LOST_KEY = "The key with the alias \"%s\" wasn't saved, because the HSMs didn't find"
-            + " it. A session key is lost when its HSM fails or the user logs out. If you still need the key, add it"
-            + " again with setKeyEntry, and call store().";
+            + " it. A session key is lost when its HSM fails or the user logs out. If you still need the key, remove"
+            + " the alias with deleteEntry, add the key again with setKeyEntry, and call store().";
 
     /** The added keys that store() has yet to convert to token keys, by alias. */
     private final Map<String, CloudHsmKey> unsaved = new LinkedHashMap<>();
@@ -273,9 +273,6 @@ public class CloudHsmKeyStore extends KeyStoreSpi {
             if (key instanceof PrivateKey) {
                 char[] protection = password == null ? new char[0] : password;
                 file.setKeyEntry(encode(alias), new ReferenceKey(key.facts), protection, chain);
-            } else {
-                // The alias may still have the certificates of a private key that is gone.
-                file.deleteEntry(encode(alias));
             }
         } catch (KeyStoreException | RuntimeException e) {
             if (used.own == null) {
@@ -322,7 +319,8 @@ public class CloudHsmKeyStore extends KeyStoreSpi {
     }
 
     private CloudHsmKey importAs(String alias, ClearKey key) throws KeyStoreException {
-        if (engineIsCertificateEntry(alias) || !keysWithLabel(alias).isEmpty()) {
+        // An entry in the file counts even if no key is found, because the key may belong to another user.
+        if (engineContainsAlias(alias)) {
             throw reported(inUse(alias));
         }
         key.attributes().with(KeyAttribute.LABEL, alias);
