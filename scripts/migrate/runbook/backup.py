@@ -36,6 +36,8 @@ BACKUP_COMMANDS = ["cloudhsmv2 delete-hsm --cluster-id ID --hsm-id ID",
                    "cloudhsmv2 copy-backup-to-region --backup-id ID --destination-region REGION "
                    "--tag-list Key=KEY,Value=VALUE"]
 OLD_BACKUPS, BACKUP_PLAN = "old-backups", "backup-plan"
+PLANNED_HSMS = "planned-hsms"  # A saved record of the source's planned number of HSMs when it got the temporary HSM.
+MIN_HSMS = 2  # By default, the client can't use a key on only one HSM.
 ADDRESS_HOURS = 1
 BACKUP_HOURS = 4  # Allows for deleting the HSM, creating the backup, and copying it.
 EXPIRED = 0  # The time of a record that must not be used.
@@ -76,7 +78,6 @@ class Backups:
         self._source = source
         self._region = plan.destination.region
         self._plan = plan
-        self._needed_hsms = min(2, plan.source.hsms)  # By default, the client can't use a key on only one HSM.
         self._plan_digest = digest(suffix=plan.path.read_bytes())
         self._options = options
         self._progress = progress
@@ -95,9 +96,18 @@ class Backups:
     def may_have_extra_hsm(self) -> bool:
         return bool(self._progress.read(EXTRA_HSM) or self._hsms_of_other_plans())
 
+    @property
+    def _needed_hsms(self) -> int:
+        """A new plan doesn't count the temporary HSM, even if the source has lost an HSM and now depends on it."""
+        saved = self._progress.exists(EXTRA_HSM) and self._progress.read(PLANNED_HSMS) or ""
+        return min(MIN_HSMS, max(self._plan.source.hsms, int(saved) if saved.isdecimal() else 0))
+
     def _hsms_of_other_plans(self) -> list[str]:
-        recorded = self._progress.hsms_of_other_plans()
-        return [hsm.id for hsm in self._source.description.hsms if hsm.id in recorded]
+        """Omits an HSM that the source needs to keep two active HSMs, or to stay in that HSM's Availability Zone."""
+        hsms, recorded = self._source.description.hsms, self._progress.hsms_of_other_plans()
+        temporary = {*recorded, self._recorded_hsm()[0]}
+        zones = [hsm.zone for hsm in hsms if hsm.state == "ACTIVE" and hsm.id not in temporary]
+        return [hsm.id for hsm in hsms if hsm.id in recorded and hsm.zone in zones and len(zones) >= MIN_HSMS]
 
     def _recorded_hsm(self) -> tuple[str, bool]:
         """Returns the ID of the HSM that matches the record, if any, and whether the record still proves anything."""
@@ -293,6 +303,7 @@ class Backups:
         hsm_id = self.find_extra_hsm()
         if not hsm_id and not usable(self._list_new_backups()):
             self._report.say("To trigger a backup, the runbook will add an HSM to the source and then delete it.")
+            self._progress.save(PLANNED_HSMS, str(self._plan.source.hsms))
             hsm_id = self._add_extra_hsm(self._plan.extra_hsm_zone)
         if hsm_id:
             self._record_old_backups()

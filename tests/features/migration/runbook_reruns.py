@@ -54,6 +54,17 @@ class CloneTest(Case):
         self.assertEqual(self.count_calls(f"create-hsm --cluster-id {SOURCE}"), 0)
         self.assertMigrated()
 
+    def test_a_new_plan_keeps_a_temporary_hsm_that_has_replaced_a_lost_one(self):
+        self.make_plan("--to", "cluster", "--region", "us-west-2")
+        self.kill_before("delete-hsm")
+        self.aws("cloudhsmv2", "delete-hsm", "--cluster-id", SOURCE, "--hsm-id", lists.hsm(1)["HsmId"])
+        remaining = self.hsms(SOURCE)
+        self.make_plan("--to", "cluster", "--region", "us-west-2")
+        self.assertIn("needs 2 active HSMs", self.migrate(status=1).stderr)
+        self.make_plan("--to", "cluster", "--region", "us-east-2")
+        self.assertIn("still has the temporary HSM", self.kill_before("copy-backup").stdout)
+        self.assertEqual(self.hsms(SOURCE), remaining)
+
     @lab.exhaustive
     def test_an_address_from_an_earlier_plan_selects_no_hsm_for_deletion(self):
         self.make_plan("--to", "cluster", "--region", "us-west-2")
