@@ -44,6 +44,7 @@ class KmsKey:
     description: str = ""
     valid_to: str = ""  # When the key material expires, as aws prints it. Empty if it doesn't expire.
     has_imported_material: bool = True  # False if KMS generated the material, so that no run can have created the key.
+    public_key: bytes = b""  # In DER. Only the inventory has it, and only for an enabled asymmetric key.
 
     @property
     def is_pending_deletion(self) -> bool:
@@ -56,7 +57,8 @@ def read_kms_key(response: Json) -> KmsKey:
                   spec=printable(metadata["KeySpec"].text_or("")), usage=printable(metadata["KeyUsage"].text_or("")),
                   description=metadata["Description"].text_or(""),
                   valid_to=str(metadata["ValidTo"].scalar() or ""),
-                  has_imported_material=metadata["Origin"].text_or("EXTERNAL") == "EXTERNAL")
+                  has_imported_material=metadata["Origin"].text_or("EXTERNAL") == "EXTERNAL",
+                  public_key=response["PublicKey"].binary() if response["PublicKey"].exists else b"")
 
 
 def canonical(value: object, field: str = "") -> object:

@@ -142,7 +142,8 @@ class KeyCounter:
         if row and row.proof == LABEL_ONLY or not listed.key_type:
             return "Only the key reference and label could be compared."
         if self.plan.kind == "kms":
-            return "AWS KMS shows no key check value for a secret key."
+            return ("The public keys couldn't be compared." if listed.key_class == "private-key" else
+                    "AWS KMS shows no key check value for a secret key.")
         if not listed.has_fingerprint:
             return "The key list shows neither a public key nor a key check value for this key."
         if key.reference in self.earlier_copies:

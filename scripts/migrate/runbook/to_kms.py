@@ -421,13 +421,32 @@ class Route(CopyingRoute):
                 imports.setdefault(self._kms_keys.original_of(kms_key), []).append(kms_key)
         for reference, copies in imports.items():
             planned = self.plan.keys.get(reference)
-            if planned and planned.is_waived:
-                best = max(copies, key=lambda copy: (copy.state == "Enabled", copy.state != "PendingImport"))
+            if not planned or not planned.is_waived:
+                continue
+            public_key = self._public_key_of(planned)
+            matches = [copy for copy in copies if not public_key or copy.public_key in (b"", public_key)]
+            if matches:
+                best = max(matches, key=lambda copy: (copy.state == "Enabled", copy.state != "PendingImport"))
                 self.earlier_copies[reference] = self._judge_earlier_import(planned, best)
+            elif planned.is_unmovable and reference in (self.final_keys(self.source) or {}):
+                self.report.fail("These keys can't be migrated, and the KMS keys that name them have other public "
+                                 "keys. Find out where those KMS keys came from, and exclude the source keys with "
+                                 "'localhsm plan --leave-key KEY'.", f"{planned.key}: {copies[0].arn}")
+                self.earlier_copies[reference] = EarlierCopy(Outcome.FAILED)
+
+    def _public_key_of(self, planned: PlannedKey) -> bytes:
+        """Returns an empty value if the key has no known public key."""
+        key = (planned.key if self.source_check.compares_material and planned.key.has_public_key else
+               (self.final_keys(self.source) or {}).get(planned.key.reference))
+        try:
+            return public_key_der(key) if key else b""
+        except Failure:
+            return b""
 
     def _judge_earlier_import(self, planned: PlannedKey, copy: KmsKey) -> EarlierCopy:
         if copy.state == "Enabled" and not copy.valid_to:
-            return EarlierCopy(Outcome.VERIFIED if planned.key.has_public_key else Outcome.NOT_VERIFIED)
+            is_verified = copy.public_key and copy.public_key == self._public_key_of(planned)
+            return EarlierCopy(Outcome.VERIFIED if is_verified else Outcome.NOT_VERIFIED)
         subject = (f"{planned.key}: the material of {copy.arn} expires" if copy.state == "Enabled" else
                    f"{planned.key}: {copy.arn} is {copy.state}")
         if not planned.is_unmovable or planned.key.reference not in (self.final_keys(self.source) or {}):

@@ -157,6 +157,22 @@ class KmsTest(Case):
         self.make_plan("--to", "kms", "--filter", "attr.label=pair", "--key-usage", "ENCRYPT_DECRYPT")
         self.follow_advice(self.migrate(status=1))
 
+    def test_a_kms_key_is_a_copy_of_an_excluded_key_only_if_it_has_the_same_public_key(self):
+        inventory = Inventory(random.Random(2), 1, "hsm2m.medium")
+        inventory.add_pair("other", "secp256r1")
+        inventory.add_pair("pair", "secp256r1")
+        inventory.add("data")
+        self.make_estate(inventory)
+        key = "--key-id", self.migrate_for("SIGN_VERIFY")
+        description = self.aws("kms", "describe-key", *key)["KeyMetadata"]["Description"]
+        self.make_plan("--to", "kms", *ONE_KEY)
+        self.assertIn("2 migrated keys passed verification", self.migrate().stdout)
+        self.estate.lab_command("kms", "update-key-description", *key, "--region", REGION, "--description",
+                                re.sub(r"0x\w+", inventory.keys[0]["key-reference"], description))
+        record, = self.book.glob("state/*/keys-kms")
+        record.write_text(re.sub(f".* {key[1]} .*\n", "", record.read_text()))
+        self.assertIn("1 of 5 keys was migrated, and 4 exist only on the source", self.migrate().stdout)
+
     def test_a_refused_run_does_not_delete_an_adopted_key(self):
         self.make_plan("--to", "kms", *ONE_KEY)
         theirs = self.estate.ask("key", "generate-symmetric", "aes", "--key-length-bytes", "32", "--label",
