@@ -210,11 +210,17 @@ class ApprovalTest(RunbookTest):
         return [self.estate.shell(command.replace("PRIVATE_KEY", f"{keys}/{name}.pem").replace("USERNAME", name),
                                   check=False).status for name in names]
 
-    def test_a_printed_command_signs_only_its_request(self):
+    def setUp(self):
         inventory = Inventory(random.Random(2), 3, "hsm2m.medium")
         inventory.add("guarded", "user0", ["user1", "user2"], quorum=2)
         self.make_estate(inventory).shell("mkdir none")
         self.make_plan("--to", "kms")
+
+    def test_approvals_work_if_the_client_rejects_the_command_that_tests_a_login(self):
+        self.edit_module("client", '("key", "list", "--max-items", "1")', '("key", "list", "--starting-token", "bad")')
+        self.migrate("--approval-timeout", "0")
+
+    def test_a_printed_command_signs_only_its_request(self):
         with concurrent.futures.ThreadPoolExecutor() as pool:
             running = pool.submit(self.migrate, "--signing-keys", "none", "--approval-timeout", "120")
             first = self.await_request(running, 0)
