@@ -85,7 +85,8 @@ class EarlierCopyCheck:
         original = self._original(planned)
         replica = self._unclaimed.get(original.reference) if self._plan.kind.endswith("clone") else None
         if replica and may_be_same(original, replica) and (
-                is_same(original, replica) or not listed_differences(original, replica)):
+                is_same(original, replica) or not listed_differences(original, replica)
+                or self._plan.kind == "new-clone" and replica in self._by_name[original.owner, original.label]):
             yield replica
         known = self._unclaimed.get(planned.known_copy)
         if known and may_be_same(original, known):

@@ -127,6 +127,15 @@ class EarlierCopiesTest(Case):
         self.make_plan("--destination-cluster-id", other)
         self.assertCounts(0, "1 key can't be migrated")
 
+    def test_a_restored_copy_without_a_check_value_is_compared(self):
+        self.estate.ask("key", "generate-symmetric", "generic-secret", "--label", "mac", "--key-length-bytes", "32",
+                        as_user=login("user0"))
+        self.make_plan("--to", "cluster")
+        self.migrate()
+        self.change(SOURCE, "mac")
+        self.make_plan("--to", "cluster", *ONE_KEY)
+        self.assertRegex(self.migrate().stdout, r'(?s)2 of 3 keys were migrated\. .*"mac" \(extractable')
+
     def test_a_kms_key_counts_as_a_copy_only_if_it_has_key_material(self):
         self.make_plan("--to", "kms", *ONE_KEY)
         self.migrate()
