@@ -345,6 +345,12 @@ class SignTokenTest(SigningTest):
         self.assertIn("changed while you were signing", self.sign_during("cp next token").stderr)
         self.assertEqual(self.estate.read("token"), self.estate.read("next"))
 
+    def test_the_caller_may_hold_a_lock_on_the_token_file(self):
+        self.begin(OFFICERS, LOGIN_ADMIN, f"{GENERATE} user")
+        self.estate.shell(f"sed 's/timeout 10/timeout 0.1/' {SIGN_TOKEN} >impatient")
+        self.estate.shell(f"flock token timeout 60 sh impatient {self.kept('admin')} token admin admin")
+        self.assertEqual(self.signers(), ["admin"])
+
     def test_registration_token_and_invalid_token_files(self):
         self.begin(OFFICERS, LOGIN_ADMIN, f"{GENERATE} registration")
         self.fails("omit the username", "bob.key token admin admin")
