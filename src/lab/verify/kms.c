@@ -121,7 +121,8 @@ static unsigned rank(const struct planned_key *key, const struct kms_key *candid
 static bool may_match(const struct planned_key *key, const struct kms_key *candidate)
 {
 	if (key->waiver == WAIVER_FILTER || key->waiver == WAIVER_USER)
-		return has_material(candidate);
+		return has_material(candidate) &&
+		       key_differences(&key->wanted, &candidate->facts, ALL_FACTS) == 0;
 	return key->is_required || (key->waiver == WAIVER_FINAL && !awaits_deletion(candidate));
 }
 

@@ -107,6 +107,17 @@ static bool is_same_or_stricter(const struct key_record *original, const struct 
 }
 
 /*
+ * A new clone gets every key from the backup, so the name and type identify even a key that has no
+ * key check value.
+ */
+static bool is_restored_copy(const struct migration_plan *plan, const struct key_record *original,
+    const struct key_record *copy)
+{
+	return plan->kind == DESTINATION_NEW_CLONE &&
+	       key_differences(original, copy, NAME_AND_TYPE_FACTS | MATERIAL_FACTS) == 0;
+}
+
+/*
  * Matches source keys with their copies by key reference, if the migration method preserves
  * references. A cloned cluster can reuse the reference of an unmigrated key for an unrelated key.
  * For an unmigrated key, the key material or the attributes must therefore match too.
@@ -122,6 +133,7 @@ static void pair_by_reference(const struct verification *verification, struct ke
 		if (!copy || !verify_keeps_reference(&verification->plan, key))
 			continue;
 		if (key->is_required || is_same_or_stricter(&key->wanted, copy->key) ||
+		    is_restored_copy(&verification->plan, &key->wanted, copy->key) ||
 		    key_same_material(&key->wanted, copy->key, NULL) == MATCH_SAME)
 			key_pair(&pairing->originals[i], copy);
 	}

@@ -440,6 +440,16 @@ class VerifyTest(LabTest):
                 self.assertEqual([each["name"] for each in self.row("orders")["differences"]], ["encrypt"])
                 self.assertIn("orders", [row["label"] for row in self.data["left"]])
 
+    def test_excluded_key_without_a_check_value_is_compared_with_its_restored_copy(self):
+        self.migrate("new-clone")
+        self.plan["keys"][OLD["mac"]].update(route="stays", waiver="user")
+        self.source.keys[OLD["mac"]]["attributes"]["extractable"] = False
+        self.assertFinding(0, "cluster", "doesn't match the original")
+        self.assertEqual(self.outcomes("excluded", "only-on-source"), [1, 0])
+        self.copy_of("mac")["attributes"]["label"] = "unrelated"
+        self.assertEqual(self.verify(0)["findings"], [])
+        self.assertEqual(self.outcomes("excluded", "only-on-source"), [1, 1])
+
     def test_copy_that_a_new_plan_cannot_see_is_found_by_its_check_value_or_in_the_saved_progress(self):
         for label in "orders", "mac":
             self.migrate("new-cluster")
@@ -944,6 +954,18 @@ class VerifyTest(LabTest):
             self.assertFails("mac", "differs", "key-state")
         self.copy_of("mac")["KeyMetadata"]["KeyState"] = "PendingDeletion"
         self.verify(0)
+
+    def test_kms_key_with_another_public_key_is_not_a_copy_of_an_excluded_key(self):
+        self.migrate("kms")
+        for key in self.plan["keys"][9:11]:
+            key.update(route="stays", waiver="user")
+            key.pop("private-key", None)
+        self.verify(0)
+        self.assertEqual(self.row("signer")["result"], "same")
+        left, = self.outcomes("only-on-source")
+        self.copy_of("signer")["PublicKey"] = new_public_key()[0]
+        self.verify(0)
+        self.assertEqual(self.outcomes("only-on-source"), [left + 1])
 
     # The following tests cover the report's output formats and performance.
 
