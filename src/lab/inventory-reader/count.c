@@ -65,8 +65,9 @@ struct reader_page *reader_add_page(
 	    .total = total,
 	    .is_last = true,
 	    .is_filtered = source->is_filtered,
-	    .has_command = source->list_commands == 1};
+	    .has_command = source->list_commands == 1 && !source->may_be_filtered};
 	source->list_commands = 0;
+	source->may_be_filtered = false;
 	memcpy(page->login, source->login, sizeof(page->login));
 	return page;
 }

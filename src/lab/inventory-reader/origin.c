@@ -70,6 +70,8 @@ void reader_read_command(struct reader_source *source, const char *line)
 		source->session_cluster_id[0] = '\0';
 	if (strstr(line, "cloudhsm-cli ") || strstr(line, "aws-cloudhsm")) {
 		memcpy(id, source->session_cluster_id, sizeof(source->cluster_id));
+		/* A prompt can come between a filtered command and its output. */
+		source->may_be_filtered |= source->is_filtered && source->list_commands > 0;
 		source->is_filtered = false;
 	}
 	if (copy_argument(line, "--cluster-id", id, sizeof(source->cluster_id)) &&

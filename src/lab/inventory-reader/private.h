@@ -110,6 +110,8 @@ struct reader_source {
 	bool is_filtered, command_continues;
 	/* Number of 'key list' and findKey command lines since the last page of output. */
 	size_t list_commands;
+	/* True if one of those commands had a filter, but a prompt has cleared 'is_filtered'. */
+	bool may_be_filtered;
 	struct sdk3_parser *sdk3;
 	/* Accumulates the key references of a long list that is parsed in chunks. */
 	struct reader_page parts;

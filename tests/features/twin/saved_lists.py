@@ -117,6 +117,9 @@ class Lists(LabTest):
             "folders": {**log(), "alice/keys": self.alice, "bob/2026/keys": self.bob},
             "also-filtered": log(filtered, listed(), self.alice, self.bob),
             "with-commands": log(command, self.alice, filtered, command, self.bob, command, narrow),
+            "filtered-file": {**log(command, self.alice, command, self.bob), "alice-aes.json": filtered},
+            "filtered-input": log(self.alice, self.bob, "key list -v --filter attr.key-type=aes\naws-cloudhsm > ",
+                                  filtered),
             "commands-first": log(command * 3, filtered, self.alice, self.bob),
             "also-admin": log(self.alice, self.admin, self.bob),
             "collect": log(merged(listed_by=["alice", "bob"]), '{"collect-gaps": []}'),
@@ -141,6 +144,8 @@ class Lists(LabTest):
             "no-users": ({"log": self.alice + self.bob}, "'user list'"),
             "stale": (log(self.alice, self.bob.replace('"lent"', '"old"')), "the inventory files disagree"),
             "later-list": (log(command, self.alice, self.bob, command, filtered), "at different times"),
+            "after-filter": (log(self.alice, self.bob, "key list --filter attr.key-type=aes\naws-cloudhsm > ", filtered,
+                                 "key list -v\naws-cloudhsm > ", filtered), "at different times"),
             "collect-one": (log(merged(listed_by=["alice"])), "user bob"),
             "collect-gap": (log(merged(), json.dumps({"collect-gaps": [gap]})), "The list moved"),
         })
