@@ -322,6 +322,9 @@ static void note_rollback(struct planner *planner)
 		    "--hsm-type %s'.",
 		    plan->source.region, plan->source.cluster_id, hsm_type_name(plan->source.type));
 		plan_note(planner, NOTE_ROLLBACK,
+		    "An AWS CLI that predates hsm2m.medium rejects that command. In that case, use "
+		    "the rollback command that the runbook prints, or upgrade the AWS CLI.");
+		plan_note(planner, NOTE_ROLLBACK,
 		    "If you roll back after the migration has finished, AWS restores the backup "
 		    "that it created before the migration. You lose any users and keys that you "
 		    "created after that backup. Any users and keys that you deleted after that "
