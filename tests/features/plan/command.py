@@ -9,6 +9,7 @@ import html.parser
 import io
 import os
 import re
+import sys
 
 import lab
 import lists
@@ -512,6 +513,19 @@ class Output(PlanCase):
             words=["--cluster-id", CLUSTER])
         rows = self.plan(self.estate, "--destination-cluster-id", other, "--filter", "attr.key-type=ec")["keys"]
         self.assertEqual({key["label"]: "already" in key["reason"] for key in rows}, {"pub": True, "priv": False})
+
+
+class HintTest(LabTest):
+    def test_the_suggested_rehearsal_leads_to_a_report(self):
+        estate = lab.Estate(self.lab, "hint")
+        estate.lab_command("set", "password-cost", "fast")
+        cluster = estate.up("source", "--hsm-type", "hsm1.medium")["cluster-id"]
+        estate.write("FILE", f"admin admin:{lab.PASSWORD}\n")
+        shown = estate.run(sys.executable, "-c", "import pty, sys; pty.spawn(sys.argv[1:])", "localhsm", "plan", "--to",
+                           "cluster", "--runbook", "the runbook", "--output", "json", env={"NO_COLOR": "1"}).stdout
+        estate.shell("set -e" + shown.partition("To rehearse the migration, run:")[2])
+        self.assertIn(f"You can roll back cluster {cluster}",
+                      " ".join(estate.lab_command("report", "--output", "text").stdout.split()))
 
 
 if __name__ == "__main__":
