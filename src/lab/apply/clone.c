@@ -54,15 +54,14 @@ static int check_original(const struct apply_job *job, const struct declared_clu
 	    source->name, clone->name);
 }
 
-/* Checks that a missing key can be copied to an existing clone. */
-static int check_source(const struct lab_plan *plan, const struct declared_cluster *clone,
+int apply_check_source(const struct lab_plan *plan, const struct declared_cluster *clone,
     const struct declared_key *key, struct error *err)
 {
 	const struct declared_cluster *source = &plan->clusters[clone->source], *ancestor = source;
 
-	while (!ancestor->is_there && ancestor->source != PLAN_NONE)
+	while (ancestor->cluster_id[0] == '\0' && ancestor->source != PLAN_NONE)
 		ancestor = &plan->clusters[ancestor->source];
-	if (!ancestor->is_there || !apply_are_related(ancestor, clone))
+	if (ancestor->cluster_id[0] == '\0' || !apply_are_related(ancestor, clone))
 		return place_refuse(&key->place, err,
 		    "this key can't be copied, because cluster %s isn't a clone of an existing "
 		    "cluster named %s. To give each cluster its own key, remove the 'source' field",
@@ -84,8 +83,9 @@ int apply_check_clone(
 		const struct declared_key *key = &clone->keys[i];
 
 		if (key->source_key)
-			rc = key->halves[0].is_there ? check_original(job, clone, key, err)
-						     : check_source(job->plan, clone, key, err);
+			rc = key->halves[0].is_there
+				 ? check_original(job, clone, key, err)
+				 : apply_check_source(job->plan, clone, key, err);
 	}
 	return rc;
 }

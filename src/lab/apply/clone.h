@@ -23,5 +23,8 @@ MUST_CHECK int apply_choose_backup(const struct apply_job *job,
 
 /* Warns about each key that should be a copy, but differs from the key in the source cluster. */
 MUST_CHECK int apply_compare_copies(const struct target *target, struct error *err);
+/* Checks that a missing key can be copied to a clone that already exists. */
+MUST_CHECK int apply_check_source(const struct lab_plan *plan, const struct declared_cluster *clone,
+    const struct declared_key *key, struct error *err);
 
 #endif

@@ -64,6 +64,11 @@ static int find_admin(
 		    "HSM %s would reject this password, although another HSM accepts "
 		    "it" CHECK_ADVICE,
 		    inspect_first_hsm(&cluster->topology, rejecting), cluster->cluster_id);
+	if ((facts.locked & reachable) == reachable)
+		return place_refuse(&cluster->place, err,
+		    "the admin user of cluster %s is locked out after too many failed "
+		    "logins" CHECK_ADVICE,
+		    cluster->name, cluster->cluster_id);
 	admin->is_there = true;
 	find_signing_key(job, cluster, admin, &facts);
 	return 0;

@@ -97,6 +97,8 @@ static int record_cluster(const struct lab *lab, struct declared_cluster *cluste
 		return 0;
 	}
 	cluster->is_there = true;
+	for (size_t i = 0; i < view->n_hsms; i++)
+		cluster->hsms_pending += view->hsms[i].state == HSM_CREATE_IN_PROGRESS;
 	return check_existing_cluster(cluster, view, err);
 }
 
@@ -195,13 +197,28 @@ static int check_required_approvals(const struct declared_cluster *cluster, stru
 	return 0;
 }
 
+/* Explains a failed connection. The client's own error names neither the cluster nor a cause. */
+static int explain_disconnection(const struct declared_cluster *cluster, struct error *err)
+{
+	const struct error reason = *err;
+	const int rc = place_refuse(&cluster->place, err,
+	    "this host's client can't connect to cluster %s. To find the cause, run 'localhsm "
+	    "doctor'",
+	    cluster->name);
+
+	error_add_hint_of(err, &reason);
+	return rc;
+}
+
 static int find_as_admin(const struct lab *lab, struct client *client,
     struct declared_cluster *cluster, struct error *err)
 {
 	struct connection *connection = NULL;
-	int rc;
+	int rc = client_connect(client, cluster->cluster_id, &connection, err);
 
-	if (client_connect(client, cluster->cluster_id, &connection, err) != 0)
+	if (rc == ERR_HSM_DISCONNECTED || rc == ERR_CERTIFICATE)
+		return explain_disconnection(cluster, err);
+	if (rc != 0)
 		return place_blame(&cluster->place, NULL, err);
 	if (kept_key_login(
 		connection, lab->home, "admin", ROLE_ADMIN, &cluster->admin.password, err) != 0)
@@ -360,6 +377,10 @@ static int read_cluster(
 		    "checked" FAULT_ADVICE,
 		    inspect_first_hsm(&cluster->topology, ~inspect_reachable(&cluster->topology)),
 		    cluster->cluster_id);
+	if (cluster->hsms_pending > 0)
+		apply_warn(job, &cluster->place,
+		    "an HSM of cluster %s is still being created, so clients can't use it yet",
+		    cluster->name);
 	if (apply_configure_cli(job->lab, cluster, err) != 0)
 		return place_blame(&cluster->place, NULL, err);
 	return apply_find_contents(job, cluster, err);

@@ -2,6 +2,7 @@
 #include "lab/apply/make.h"
 
 #include "base/error.h"
+#include "lab/apply/clone.h"
 #include "lab/apply/find.h"
 #include "lab/apply/inspect.h"
 #include "localhsm/client.h"
@@ -103,6 +104,9 @@ int apply_copy_keys(const struct target *target, struct error *err)
 
 		if (key->halves[0].is_there || !key->source_key)
 			continue;
+		/* The contents of a new clone weren't known until its backup was restored. */
+		if (apply_check_source(target->job->plan, target->cluster, key, err) != 0)
+			return (int)err->code;
 		rc = copy_key(target, key->source_key, err);
 		if (rc != 0)
 			return place_blame(&key->place, NULL, err);

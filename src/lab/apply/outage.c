@@ -69,6 +69,11 @@ static int check_key(const struct lab *lab, const struct declared_cluster *clust
 		    "the client's key availability check requires two HSMs to create this key, but "
 		    "only one HSM of cluster %s is reachable" FAULT_ADVICE,
 		    cluster->name, cluster->cluster_id);
+	if (cluster->hsms < cluster->hsms_for_keys + unreachable + cluster->hsms_pending)
+		return place_refuse(&key->place, err,
+		    "the client's key availability check requires two HSMs to create this key, but "
+		    "an HSM of cluster %s is still being created. Wait until the HSM is ACTIVE",
+		    cluster->name);
 	return check_faults(cluster, &key->place, reachable, err);
 }
 

@@ -104,6 +104,7 @@ struct declared_cluster {
 	char cluster_id[RESOURCE_ID_MAX + 1];
 	char unfinished_id[RESOURCE_ID_MAX + 1]; /* of the name, never active; "": none */
 	uint64_t hsms_there;                     /* of either */
+	size_t hsms_pending;  /* The number of HSMs that are still being created. */
 	size_t hsms_for_keys; /* The number of HSMs on which the client requires each key. */
 	char *ca_file;        /* The CA file that this run wrote, or NULL. */
 	bool is_reconfigured; /* True if the cluster's entry in lab->config was added or repaired. */

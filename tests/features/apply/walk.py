@@ -374,6 +374,35 @@ class WalkTest(LabTest):
         self.follow(refused.data)
         self.assertEqual([], self.converge())
 
+    def test_hsm_that_is_still_being_created_is_reported(self):
+        world = self.start()
+        self.cause("delete_hsm blue")
+        world.localhsm("set lag realistic")
+        blue = world.clusters()["blue"]["ClusterId"]
+        world.localhsm(f"cloudhsmv2 create-hsm --cluster-id {blue} --availability-zone us-east-1c")
+        self.assertIn("still being created", world.apply().stderr)
+        self.cause("declare_key blue")
+        self.assertRefused(world.apply(), re.compile("still being created"))
+        self.estate.lab_command("clock", "advance", "--by", "1h")
+        self.assertEqual(2, world.apply().data["created"])
+
+    def test_outage_that_blocks_the_key_of_a_new_clone_is_reported(self):
+        world = self.start()
+        del world.declared["kms"]
+        self.cause("delete_cluster green", "start_outage blue")
+        refused = world.apply()
+        self.assertRefused(refused, re.compile("can't be copied while"))
+        self.follow(refused.data)
+        self.assertEqual(1, world.apply().data["created"])
+
+    def test_locked_admin_and_wrong_ca_file_are_reported(self):
+        world = self.start()
+        self.estate.session(*["login --username admin --role admin --password incorrect"] * 18,
+                            words=["--cluster-id", world.clusters()["green"]["ClusterId"]])
+        self.assertRefused(world.apply(), re.compile("cluster green is locked out"))
+        pathlib.Path(self.estate.client, "etc/customerCA.crt").write_text("damaged")
+        self.assertRefused(world.apply(), re.compile("can't connect to cluster blue"))
+
     def test_key_on_an_unreachable_hsm_is_not_created_again(self):
         world = self.start()
         self.cause("start_outage green", "delete_key green")
