@@ -265,7 +265,8 @@ exit
         for leftover in ("sudo service cloudhsm-client start", f"timeout 60 {call}", "sudo -E configure -a $IP",
                          "./configure -m", "tool=${BIN}/configure", '"$CONFIGURE" -a $IP', "ssh a 'configure -a 1'",
                          "cp staging.cfg $ETC/cloudhsm_client.cfg", f'{SINGLE} findKey -l "$({call})"',
-                         "configure() { :; }; configure -a $IP"):
+                         "configure() { :; }; configure -a $IP", f"$CMU $CFG <<E\n{LOGIN_ADMIN}\nE",
+                         'echo "loginHSM -u CU -s a -p $P" | "$KMU"'):
             for script in leftover, f"{call} && {leftover}":
                 self.assert_reported(script, "refers to Client SDK 3")
         self.assert_reported(f"key_mgmt_util <<E\ndeleteKey -k $({call})\nE", "refers to Client SDK 3")
@@ -275,10 +276,12 @@ exit
 
     def test_values_that_the_shell_could_change_are_reported(self):
         pair, session = "genECCKeyPair -i 2 ", "key_mgmt_util <<E\n{}\nE\n".format
-        for options in "-l a -id $(uuidgen)", "-l `date +%N`", '-l "a$RANDOM"':
+        for options in ("-l a -id $(uuidgen)", "-l `date +%N`", '-l "a$RANDOM"', "-l ${SECONDS}s", "-l ${a[i++]}",
+                        "-l ${a[1+RANDOM%2]}"):
             self.assert_reported(SINGLE + pair + options, "two different values")
+        self.translate(f"{SINGLE} {pair} -l RANDOM-$TTL_SECONDS -id $RANDOM_ID\n")
         self.assert_reported(session(pair + "-l '$(uuidgen)'"), "two different values")
-        for script in (session("findKey -id '$ID'"), session(r"findKey -id 'a\\b'"),
+        for script in (session("findKey -id '$ID'"), session(r"findKey -id 'a\\b'"), session("findKey -id a|$ID"),
                        f"ssh host <<E\n{SINGLE} findKey -id '$ID'\nE"):
             self.assert_reported(script, "here-document")
         self.estate.write("id-1", "")

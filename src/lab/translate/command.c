@@ -2,7 +2,9 @@
 #include "lab/translate/rule.h"
 
 #include "base/sentence.h"
+#include "lab/translate/outline.h"
 
+#include <ctype.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -102,10 +104,25 @@ static int match_condition(struct expansion *expansion, const char *when, bool *
 	return 0;
 }
 
+/* In a subscript, a variable needs no dollar sign, so any name after the first one counts too. */
+static bool has_dynamic_variable(const char *word)
+{
+	for (const char *at = strchr(word, '$'); at && *at != '\0';) {
+		struct span name = {at + 1, 0};
+
+		while (isalnum((unsigned char)name.at[name.len]) || name.at[name.len] == '_')
+			name.len++;
+		if (span_is_among(name, " RANDOM SRANDOM SECONDS EPOCHSECONDS EPOCHREALTIME "))
+			return true;
+		at = name.at + name.len;
+	}
+	return false;
+}
+
 /* Returns true if the shell might expand the word differently each time. */
 static bool may_vary(const struct rule_step *step, const struct operand *value)
 {
-	static const char *const signs[] = {"$(", "`", "RANDOM", "SECONDS", "EPOCHREALTIME"};
+	static const char *const signs[] = {"$(", "`", "[++", "++]", "[--", "--]"};
 
 	if (!step->expands || (value->text && !step->is_in_heredoc) || !strpbrk(value->word, "$`"))
 		return false;
@@ -113,7 +130,17 @@ static bool may_vary(const struct rule_step *step, const struct operand *value)
 		if (strstr(value->word, signs[i]))
 			return true;
 	}
-	return false;
+	return has_dynamic_variable(value->word);
+}
+
+/* Returns true if a word of a here-document would mean something else as a command's argument. */
+static bool depends_on_heredoc(const char *word)
+{
+	const bool has_bare_operator =
+	    strpbrk(word, ";&|<>()") && !strpbrk(word, "\"`") && !strstr(word, "$(");
+
+	return strchr(word, '\\') ||
+	       (strpbrk(word, "$`") && (strchr(word, '\'') || has_bare_operator || word[0] == '#'));
 }
 
 /* Records that the value is inserted, and returns true if it was inserted before. */
@@ -132,20 +159,17 @@ static bool mark_inserted(struct expansion *expansion, const struct operand *val
 static int check_expansion(
     struct expansion *expansion, const struct operand *value, bool is_converted)
 {
-	const char *word = value->word;
-
 	if (mark_inserted(expansion, value) && may_vary(expansion->step, value))
 		return error_raisef(expansion->err, ERR_USAGE,
 		    "The %s command was not translated, because cloudhsm-cli needs one of its "
 		    "values twice, and the shell might compute two different values. Assign the "
 		    "value to a variable first, and translate the command again",
 		    expansion->command->name);
-	if (is_converted && expansion->step->is_in_heredoc &&
-	    (strchr(word, '\\') || (strchr(word, '\'') && strpbrk(word, "$`"))))
+	if (is_converted && expansion->step->is_in_heredoc && depends_on_heredoc(value->word))
 		return error_raisef(expansion->err, ERR_USAGE,
-		    "The %s command was not translated, because a value has single quotes or a "
-		    "backslash, which work differently in a here-document. Use a variable in "
-		    "double quotes, and translate the command again",
+		    "The %s command was not translated, because a value has single quotes, a "
+		    "backslash, or a shell operator, which work differently in a here-document. "
+		    "Use a variable in double quotes, and translate the command again",
 		    expansion->command->name);
 	return 0;
 }

@@ -49,6 +49,12 @@ static bool is_configure(struct span previous, struct span name, struct span nex
 		   span_is_among(next, " -a -m --ssl "));
 }
 
+/* A login reveals a session even if the script calls the tool through a variable. */
+static bool is_login(struct span name, struct span next)
+{
+	return span_is_among(name, " loginHSM ") && span_is_among(next, " -u -s -p CO CU PRECO ");
+}
+
 bool leftovers_exist(const char *line)
 {
 	const char *end = script_find_comment(line);
@@ -57,7 +63,8 @@ bool leftovers_exist(const char *line)
 	while (name.len > 0) {
 		const struct span next = next_name(name.at + name.len, end);
 
-		if (span_is_among(name, SDK3_NAMES) || is_configure(previous, name, next))
+		if (span_is_among(name, SDK3_NAMES) || is_configure(previous, name, next) ||
+		    is_login(name, next))
 			return true;
 		previous = name;
 		name = next;

@@ -5,9 +5,9 @@
 #include <stdbool.h>
 
 /*
- * Returns true if 'line' names a program, service, or configuration file of Client SDK 3 outside a
- * comment. Quoted text counts, because a command such as 'sh -c' might run it. A longer name, such
- * as key_mgmt_util.log, doesn't.
+ * Returns true if 'line' names a program, service, configuration file, or login command of Client
+ * SDK 3 outside a comment. Quoted text counts, because a command such as 'sh -c' might run it. A
+ * longer name, such as key_mgmt_util.log, doesn't.
  */
 bool leftovers_exist(const char *line);
 
