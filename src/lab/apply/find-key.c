@@ -39,19 +39,13 @@ static int check_type_and_size(
 	return 0;
 }
 
-static int check_exponent(
-    const struct declared_key *key, const struct key_view *view, struct error *err)
+static uint64_t exponent_of(const struct key_view *view)
 {
 	uint64_t exponent = 0;
 
 	for (size_t i = 0; i < view->public_exponent.len; i++)
 		exponent = exponent << 8 | view->public_exponent.data[i];
-	if (!key->has_exponent || exponent == key->exponent)
-		return 0;
-	return place_refuse_member(&key->place, "public-exponent", err,
-	    "the existing key has the public exponent %" PRIu64
-	    ", and a key's exponent cannot be changed",
-	    exponent);
+	return exponent;
 }
 
 static int check_material(struct connection *connection, const struct declared_key *key,
@@ -178,11 +172,11 @@ static int record_existing_key(struct connection *connection, enum hsm_type hsm,
 	half->is_there = true;
 	half->reference = view->reference;
 	key->is_partial |= view->cluster_coverage != COVERAGE_FULL;
+	if (key->has_exponent && exponent_of(view) != key->exponent)
+		key->other_exponent = exponent_of(view);
 	rc = check_material(connection, key, view, err);
 	if (rc == 0)
 		rc = check_type_and_size(key, view, err);
-	if (rc == 0)
-		rc = check_exponent(key, view, err);
 	if (rc == 0)
 		rc = check_quorum(key, view, err);
 	if (rc == 0)
@@ -256,4 +250,16 @@ bool declared_key_needs_update(const struct declared_key *key)
 	for (size_t i = 0; i < key->n_sharees; i++)
 		differs = differs || key->sharees[i].is_missing;
 	return differs;
+}
+
+bool declared_owner_has_work(const struct declared_cluster *cluster, size_t owner)
+{
+	for (size_t i = 0; i < cluster->n_keys; i++) {
+		const struct declared_key *key = &cluster->keys[i];
+
+		if (key->owner == owner &&
+		    (!key->halves[0].is_there || declared_key_needs_update(key)))
+			return true;
+	}
+	return false;
 }

@@ -38,6 +38,18 @@ static void find_signing_key(const struct apply_job *job, const struct declared_
 		    user->username, cluster->cluster_id);
 }
 
+/* Returns true if the user already works as declared, although perhaps not on every HSM. */
+static bool is_usable(const struct declared_cluster *cluster, const struct declared_user *user,
+    const struct user_facts *facts)
+{
+	const uint32_t reachable = inspect_reachable(&cluster->topology);
+	uint32_t working = user->is_untried ? reachable : reachable & ~facts->other_password;
+
+	if (user->needs_signing_key)
+		working &= user->mfa ? facts->mfa : facts->registered;
+	return working != 0 && ((facts->missing | facts->locked) & reachable) == 0;
+}
+
 /* Checks the admin's password before any login, because failed logins would lock the admin out. */
 static int find_admin(
     const struct apply_job *job, struct declared_cluster *cluster, struct error *err)
@@ -71,6 +83,7 @@ static int find_admin(
 		    cluster->name, cluster->cluster_id);
 	admin->is_there = true;
 	find_signing_key(job, cluster, admin, &facts);
+	admin->is_repair_optional = is_usable(cluster, admin, &facts);
 	return 0;
 }
 
@@ -96,6 +109,8 @@ static int find_user(const struct apply_job *job, struct declared_cluster *clust
 	user->is_untried = user->has_mfa && facts.has_foreign_key && facts.locked == 0;
 	user->has_other_password = !user->is_untried && (facts.other_password | facts.locked) != 0;
 	find_signing_key(job, cluster, user, &facts);
+	if (!user->store)
+		user->is_repair_optional = is_usable(cluster, user, &facts);
 	return 0;
 }
 

@@ -172,13 +172,6 @@ static int check_required_approvals(const struct declared_cluster *cluster, stru
 			    cluster->cluster_id, users);
 	}
 	for (enum quorum_service i = 0; values > QUORUM_OFF && i < QUORUM_VALUES; i++) {
-		if (cluster->other_quorum_on[i] != 0 &&
-		    cluster->quorum[i] == cluster->quorum_there[i])
-			return place_refuse_member(&quorum, quorum_service_name(i), err,
-			    "HSM %s has a lower quorum value, and changing it requires approval "
-			    "from %u admins" CHECK_ADVICE,
-			    inspect_first_hsm(&cluster->topology, cluster->other_quorum_on[i]),
-			    values, cluster->cluster_id);
 		if (cluster->other_quorum_on[i] != 0)
 			return place_refuse_member(&quorum, quorum_service_name(i), err,
 			    "the current quorum value is %u, and changing it requires approval "
@@ -255,8 +248,10 @@ int apply_find_contents(
 	if (rc == 0)
 		rc = find_as_admin(lab, client, cluster, err);
 	client_free(client);
-	if (rc == 0)
-		rc = apply_check_outage(lab, cluster, err);
+	if (rc != 0)
+		return rc;
+	apply_skip_blocked_repairs(job, cluster);
+	rc = apply_check_outage(lab, cluster, err);
 	return rc == 0 ? check_required_approvals(cluster, err) : rc;
 }
 

@@ -45,8 +45,15 @@ MUST_CHECK int apply_find_keys(
     struct connection *connection, struct declared_cluster *cluster, struct error *err);
 /* Returns true if an existing key lacks a declared attribute value or share. */
 bool declared_key_needs_update(const struct declared_key *key);
+/* Returns true if a key of cluster->users[owner] must be created or updated. */
+bool declared_owner_has_work(const struct declared_cluster *cluster, size_t owner);
 
 /* outage.c */
+/*
+ * If a fault, a joining HSM, or a quorum prevents the repair of a difference between HSMs, adds a
+ * warning and removes the repair from the plan.
+ */
+void apply_skip_blocked_repairs(const struct apply_job *job, struct declared_cluster *cluster);
 MUST_CHECK int apply_check_outage(
     const struct lab *lab, const struct declared_cluster *cluster, struct error *err);
 /* Returns true if at least one of the cluster's active HSMs is unreachable. */

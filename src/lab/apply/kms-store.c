@@ -169,6 +169,7 @@ int apply_find_kms_user(const struct lab *lab, struct declared_store *store, str
 	} else if (store->is_connected) {
 		store->is_connected = false;
 		store->needs_reset = true;
+		user->is_repair_optional = !store->has_new_keys;
 	}
 	return 0;
 }

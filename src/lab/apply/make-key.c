@@ -10,6 +10,8 @@
 #include "localhsm/key-numbers.h"
 #include "localhsm/waits.h"
 
+#include <inttypes.h>
+
 /* The following functions copy existing keys to the HSMs that lack them. */
 
 /* Gets the mask of the reachable HSMs that lack an existing key. */
@@ -25,9 +27,7 @@ static int find_gaps(
 	return rc;
 }
 
-/*
- * Reports a key that is still missing on some HSMs. That is an error if clients can't use the key.
- */
+/* Warns about a key that is still missing on some HSMs. */
 static int check_coverage(const struct target *target, struct declared_key *key, struct error *err)
 {
 	const struct declared_cluster *cluster = target->cluster;
@@ -38,13 +38,14 @@ static int check_coverage(const struct target *target, struct declared_key *key,
 		return rc;
 	key->is_synchronized = false;
 	if (cluster->topology.n_hsms - inspect_count(gaps) < cluster->hsms_for_keys)
-		return place_refuse(&key->place, err,
+		apply_warn(target->job, &key->place,
 		    "clients can't use this key, because HSM %s lacks it, and the cluster doesn't "
 		    "copy it there" CHECK_ADVICE,
 		    inspect_first_hsm(&cluster->topology, gaps), cluster->cluster_id);
-	apply_warn(target->job, &key->place,
-	    "HSM %s lacks this key, and the cluster doesn't copy it there" CHECK_ADVICE,
-	    inspect_first_hsm(&cluster->topology, gaps), cluster->cluster_id);
+	else
+		apply_warn(target->job, &key->place,
+		    "HSM %s lacks this key, and the cluster doesn't copy it there" CHECK_ADVICE,
+		    inspect_first_hsm(&cluster->topology, gaps), cluster->cluster_id);
 	return 0;
 }
 
@@ -268,6 +269,11 @@ static int ensure_key(const struct target *target, struct declared_key *key, str
 	}
 	if (rc != 0)
 		return place_blame(&key->place, NULL, err);
+	if (key->other_exponent != 0)
+		apply_warn(target->job, &key->place,
+		    "the existing key keeps its public exponent, %" PRIu64
+		    ", because a key's exponent can't be changed",
+		    key->other_exponent);
 	target->job->report->created -= key->is_copied;
 	return apply_report_item(target->job, target->cluster,
 	    key->n_halves == 2 ? LAB_KEY_PAIR : LAB_KEY, key->halves[0].label, action, err);
@@ -275,23 +281,11 @@ static int ensure_key(const struct target *target, struct declared_key *key, str
 
 /* The following functions create and update keys, logging in as each key owner in turn. */
 
-static bool has_work(const struct declared_cluster *cluster, size_t owner)
-{
-	for (size_t i = 0; i < cluster->n_keys; i++) {
-		const struct declared_key *key = &cluster->keys[i];
-
-		if (key->owner == owner &&
-		    (!key->halves[0].is_there || declared_key_needs_update(key)))
-			return true;
-	}
-	return false;
-}
-
 static int ensure_keys_of(const struct target *target, size_t owner, struct error *err)
 {
 	struct declared_cluster *cluster = target->cluster;
 	const struct declared_user *user = &cluster->users[owner];
-	bool as_owner = has_work(cluster, owner);
+	bool as_owner = declared_owner_has_work(cluster, owner);
 	int rc = 0;
 
 	if (as_owner)

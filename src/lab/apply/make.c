@@ -182,8 +182,9 @@ static bool source_has_user(const struct target *target, const struct declared_u
 	const struct declared_user *other =
 	    index == PLAN_NONE ? NULL : &target->source->users[index];
 
-	return other && !other->is_left_to_kms && other->role == user->role &&
-	       other->mfa == user->mfa && secret_equal(&other->password, &user->password);
+	return other && !other->is_left_to_kms && !other->is_unrepaired &&
+	       other->role == user->role && other->mfa == user->mfa &&
+	       secret_equal(&other->password, &user->password);
 }
 
 static int create_user(

@@ -40,6 +40,8 @@ struct declared_user {
 	bool is_there, has_mfa; /* Each is true if it holds for at least one HSM. */
 	uint32_t missing_on;    /* The mask of the HSMs that lack the user. See inspect.h. */
 	bool has_other_password, needs_signing_key;
+	bool is_repair_optional; /* True if a change that can't be made gets only a warning. */
+	bool is_unrepaired;      /* True if that warning was given. */
 	bool is_untried;     /* the password could not be tested because of a second factor */
 	bool is_left_to_kms; /* kmsuser of a key store that exists: KMS manages the password */
 };
@@ -68,6 +70,7 @@ struct declared_key {
 	uint64_t size;     /* of secret keys in bytes, of RSA in bits */
 	uint64_t exponent; /* RSA */
 	bool has_exponent; /* False if 'exponent' is only the default. */
+	uint64_t other_exponent; /* The existing key's exponent if it differs, or 0. */
 	enum key_curve curve;
 	const char *material_member; /* such as "material-file"; NULL if the key is generated */
 	const char *material_warning; /* NULL unless the material seems to have the wrong encoding */

@@ -374,6 +374,45 @@ class WalkTest(LabTest):
         self.follow(refused.data)
         self.assertEqual([], self.converge())
 
+    def assert_only_warns(self, *warnings):
+        result = self.world.apply()
+        self.assertEqual(0, result.status, result)
+        self.assertEqual((0, 0), (result.data["created"], result.data["changed"]), result)
+        for warning in warnings:
+            self.assertIn(warning, result.stderr)
+        return result.stderr
+
+    def test_repairs_that_a_fault_prevents_get_warnings(self):
+        world = self.start()
+        green = world.clusters()["green"]
+        world.localhsm(f"fault set --kind lost-write --hsm-id {green['Hsms'][0]['HsmId']}")
+        self.cause("lower_quorum green", "rotate_kms_password green")
+        world.change_password(green, "alice")
+        world.localhsm(f"fault set --kind lost-write --hsm-id {green['Hsms'][1]['HsmId']}")
+        warnings = self.assert_only_warns("user alice differs", "different quorum value", "KMS's login")
+        self.cause("declare_key green")
+        self.assertRefused(world.apply(), re.compile("would miss this change"))
+        self.follow(warnings)
+        self.assertEqual([], self.converge())
+
+    def test_repairs_that_need_approval_get_warnings(self):
+        world = self.start()
+        blue = world.clusters()["blue"]
+        with world.missed_by_one_hsm(blue):
+            world.lower_quorum(blue)
+            world.change_password(blue, "bob")
+        for service in "user", "quorum":
+            world.cli(blue, f"quorum token-sign set-quorum-value --service {service} --value 2")
+        self.assert_only_warns("user bob differs", "different quorum value", "approval from 2 admins")
+        world.declared["clusters"][0]["users"][2]["password"] = "Th1rd-Passw0rd"
+        self.assertRefused(world.apply(), re.compile("requires approval"))
+
+    def test_key_that_an_hsm_does_not_get_back_gets_a_warning(self):
+        world = self.start()
+        with world.missed_by_one_hsm(world.clusters()["blue"]):
+            self.cause("delete_key blue")
+        self.assert_only_warns("clients can't use this key")
+
     def test_hsm_that_is_still_being_created_is_reported(self):
         world = self.start()
         self.cause("delete_hsm blue")
