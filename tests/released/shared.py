@@ -140,6 +140,11 @@ class Version0110Test(Version060Test):
     SLOW = released.Version0110Test.SLOW
 
 
+class Version0120Test(Version060Test):
+    ARCHIVE, ANSWERS = released.Version0120Test.ARCHIVE, released.Version0120Test.ANSWERS
+    SLOW = released.Version0120Test.SLOW
+
+
 class Version050Test(Dumped, lab.LabTest):
     ARCHIVE, ANSWERS = released.Version050Test.ARCHIVE, released.Version050Test.ANSWERS
     SLOW = released.Version050Test.SLOW
