@@ -131,9 +131,13 @@ static int refuse_fault(void *context, const struct json_fault *fault)
 
 static int refuse_unknown(void *context, const struct json_fault *fault)
 {
-	return strcmp(fault->name, CONFIG_SHARED_MEMBER) == 0 || guess_holds(GUESS_CONFIG_MEMBERS)
-		   ? 0
-		   : refuse(context, fault->name, "is not a known field");
+	/* localhsm writes these fields itself, so a file on AWS wouldn't have them. */
+	static const char *const own[] = {
+	    CONFIG_SHARED_MEMBER, CONFIG_COPIED_MEMBER, CONFIG_DIRECTORY_MEMBER};
+
+	if (text_is_among(fault->name, own, ARRAY_LENGTH(own)) || guess_holds(GUESS_CONFIG_MEMBERS))
+		return 0;
+	return refuse(context, fault->name, "is not a known field");
 }
 
 /* For an object without other faults: what only the guess CONFIG_MEMBERS allows. */

@@ -20,8 +20,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define DIRECTORY_MEMBER "localhsm_client_dir"
-
 static const char *const file_members[] = {"hsm_ca_file", "client_cert_path", "client_key_path",
     "client_cert_hsm_tls_path", "client_key_hsm_tls_path"};
 
@@ -130,7 +128,7 @@ static bool has_moved(const struct config *config, const char *old_dir)
  */
 static bool is_pending(const struct config *config, const char *old_path)
 {
-	return json_member(config->root, DIRECTORY_MEMBER) && !file_exists(old_path);
+	return json_member(config->root, CONFIG_DIRECTORY_MEMBER) && !file_exists(old_path);
 }
 
 /* Returns true if the path only passes through 'dir', as in "dir/../ca.crt", and still can. */
@@ -201,20 +199,20 @@ static bool any_path(
 
 int config_follow_move(struct config *config, struct error *err)
 {
-	const char *old_dir = config_text(config->root, DIRECTORY_MEMBER);
+	const char *old_dir = config_text(config->root, CONFIG_DIRECTORY_MEMBER);
 	char inferred[PATH_MAX];
 
 	if (old_dir && old_dir[0] == '\0') {
 		old_dir = config->client_dir;
 	} else if (!old_dir || old_dir[0] != '/' || !any_path(config, is_inside, old_dir)) {
 		/* An earlier release updates the paths after a move, but keeps the old record. */
-		json_remove(config->root, DIRECTORY_MEMBER);
+		json_remove(config->root, CONFIG_DIRECTORY_MEMBER);
 		old_dir = infer_old_dir(config, inferred) ? inferred : config->client_dir;
 	}
 	if (strcmp(old_dir, config->client_dir) != 0 && has_moved(config, old_dir) &&
 	    !relocate_all(config, old_dir))
 		return error_raise(err, ERR_MEMORY);
-	json_remove(config->root, DIRECTORY_MEMBER);
+	json_remove(config->root, CONFIG_DIRECTORY_MEMBER);
 	return 0;
 }
 
@@ -235,7 +233,7 @@ bool config_record_directory(const struct config *config, struct json *root)
 {
 	const char *dir = any_path(config, is_inside, config->client_dir) ? config->client_dir : "";
 
-	return !needs_record(config) || json_set_text(root, DIRECTORY_MEMBER, dir);
+	return !needs_record(config) || json_set_text(root, CONFIG_DIRECTORY_MEMBER, dir);
 }
 
 const char *config_default_name(const char *path)

@@ -24,6 +24,8 @@
 #define CONFIG_SHARED_MEMBER "localhsm_shared"
 /* This JSON field marks a library's file for which config_has_copied_clusters() is true. */
 #define CONFIG_COPIED_MEMBER "localhsm_copied_clusters"
+/* This JSON field records the client directory in which the file was saved. */
+#define CONFIG_DIRECTORY_MEMBER "localhsm_client_dir"
 
 /* The directory in which AWS installs its client. */
 #define SERVICE_PREFIX "/opt/cloudhsm/"

@@ -118,6 +118,13 @@ class FirstLibraryFileTest(LabTest):
             self.assertEqual(self.configure(library, "--disable-key-availability-check"), expected)
             self.assertEqual(self.configure(library, "--cluster-id", expected[0]["cluster_id"]), expected[:1])
 
+    def test_fields_that_localhsm_writes_are_not_unknown_fields(self):
+        self.configure("pkcs11", "--log-level", "debug")
+        for program in "configure-cli", "configure-pkcs11":
+            result = self.estate.run("localhsm", "run", "--guess", "CONFIG_MEMBERS", "--", program,
+                                     "--log-level", "info")
+            self.assertEqual(result.status, 0, result)
+
     def test_added_clusters_are_the_librarys_own(self):
         for count, cluster in enumerate(self.clusters, 1):
             words = "--cluster-id", cluster["cluster_id"]
