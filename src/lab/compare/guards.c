@@ -149,13 +149,14 @@ static int remove_approver(struct compare *compare, const struct user_step *step
 
 static const char *explain_kms_user(struct pool *pool, const struct inventory *cluster)
 {
+	const char *command = cluster->twin ? "localhsm check --inventory DIRECTORY"
+					    : pool_format(pool, "localhsm check --cluster-id %s",
+						  cluster->cluster_id);
+
 	return pool_format(pool,
 	    "A KMS key store %s on this user's password, so it isn't safe to change only the user. "
-	    "If the user is locked or differs between HSMs, run 'localhsm check' with '%s %s' to "
-	    "see the whole repair",
-	    cluster->n_key_stores > 0 ? "depends" : "might depend",
-	    cluster->twin ? "--inventory" : "--cluster-id",
-	    cluster->twin ? "DIRECTORY" : cluster->cluster_id);
+	    "If the user is locked or differs between HSMs, run '%s' to see the whole repair",
+	    cluster->n_key_stores > 0 ? "depends" : "might depend", command);
 }
 
 int compare_guard_step(const struct user_pair *pair, struct user_step *step, struct error *err)
