@@ -171,6 +171,7 @@ static void parse_subnet(
 
 /* Reads the tags of a cluster or a backup. */
 static void parse_tags(struct saved_inventory *saved, const struct listed_cluster *cluster,
+    /* NOLINTNEXTLINE(readability-non-const-parameter): POOL_ADD changes count */
     const struct json *object, struct tag **tags, size_t *count)
 {
 	for (const struct json *at = reader_first_item(object, "TagList"); at; at = json_next(at)) {
