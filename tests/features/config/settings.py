@@ -120,9 +120,9 @@ class FirstLibraryFileTest(LabTest):
 
     def test_fields_that_localhsm_writes_are_not_unknown_fields(self):
         self.configure("pkcs11", "--log-level", "debug")
-        for program in "configure-cli", "configure-pkcs11":
-            result = self.estate.run("localhsm", "run", "--guess", "CONFIG_MEMBERS", "--", program,
-                                     "--log-level", "info")
+        for command in "cloudhsm-cli user list", "configure-pkcs11":
+            result = self.estate.run("localhsm", "run", "--guess", "CONFIG_MEMBERS", "--", *command.split(),
+                                     "--cluster-id", self.clusters[0]["cluster_id"])
             self.assertEqual(result.status, 0, result)
 
     def test_added_clusters_are_the_librarys_own(self):
