@@ -12,7 +12,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* By default, clients refuse to use a key that is on fewer HSMs. */
+/* By default, clients refuse to use a key that is on fewer than this many HSMs. */
 #define ACTIVE_HSMS_MIN 2
 
 struct replacements {

@@ -293,7 +293,9 @@ int partition_claim_login(const struct partition *partition, const char *usernam
 	for (size_t i = 0; rc == 0 && !is_valid && i < count; i++) {
 		if (is_own_login(&rows[i], username) && rows[i].role == role)
 			rc = check_claim(partition, &rows[i], offered, session, &is_valid, err);
-		/* The drill drops connections only in the client, so the login can be a used one.
+		/*
+		 * The drill drops a connection only in the client, so the HSM's record of the login
+		 * can still have that connection's quorum tokens and session key counts.
 		 */
 		if (rc == 0 && is_valid)
 			rc = store_login_reset(partition->store, rows[i].id, err);
