@@ -171,6 +171,8 @@ void file_sync_directory(const char *target);
 
 bool file_exists(const char *path);
 bool file_exists_in(const char *dir, const char *name);
+/* Returns true if the directory has the files of a local or shared estate. */
+bool directory_is_estate(const char *dir);
 /* Returns true if the path is a regular file that the current user can execute. */
 bool file_is_program(const char *path);
 

@@ -149,6 +149,8 @@ void application_wait(void);
  * that the caller can log the error.
  */
 MUST_CHECK int application_open(struct application *application, struct error *err);
+/* Calls host_check_files() with the application's configuration file. */
+MUST_CHECK int application_check_files(const struct application *application);
 /*
  * These functions close the cluster connections and end all logins, without writing to the
  * database. application_reset() remembers localhsm's directories for the next connection, and

@@ -243,6 +243,11 @@ MUST_CHECK int host_save_config(const struct host *host, struct error *err);
  */
 bool host_is_orphaned(struct host *host);
 /*
+ * Checks that the configuration can be loaded and that the estate exists. Returns the error code
+ * that host_open_client() would return for such a problem, or 0. This function doesn't use OpenSSL.
+ */
+MUST_CHECK int host_check_files(const struct host *host, const char *config_file);
+/*
  * Looks for a cluster's CA certificate file in the client configuration directory. Returns the
  * file's path, which the caller must free, or NULL if there is no such file.
  */

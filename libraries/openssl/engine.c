@@ -69,15 +69,23 @@ static void prepare(void)
 }
 
 /*
- * OpenSSL keeps the ENGINE when this function fails, so a saved error must not block every retry.
- * An outage is reported while it lasts. Other errors can't be checked again here (see probe()), so
- * they are reported once. If their cause remains, each request reports it.
+ * OpenSSL keeps the ENGINE when initialize() fails, so a saved error must not block every retry. An
+ * outage, an unusable configuration, and a missing estate are reported while they last. Other
+ * errors can't be checked again here (see probe()), so they are reported once. If their cause
+ * remains, each request reports it.
  */
+static bool should_report(const struct failure *failure)
+{
+	if (failure->is_outage)
+		return hsm_is_in_outage();
+	return !failure->is_reported || hsm_check_files() == (int)failure->error.code;
+}
+
 static int initialize(ENGINE *engine)
 {
 	struct failure *failure = ENGINE_get_ex_data(engine, failure_index);
 
-	if (!failure || (failure->is_outage ? !hsm_is_in_outage() : failure->is_reported))
+	if (!failure || !should_report(failure))
 		return 1;
 	failure->is_reported = true;
 	return hsm_result((int)failure->error.code, &failure->error);

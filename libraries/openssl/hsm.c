@@ -152,6 +152,16 @@ bool hsm_is_in_outage(void)
 	return is_in_outage;
 }
 
+int hsm_check_files(void)
+{
+	int rc;
+
+	application_begin(&application);
+	rc = application_check_files(&application);
+	application_end(&application);
+	return rc;
+}
+
 /*
  * Locks the mutex in 'application', connects to the cluster, and logs in if necessary. The caller
  * must unlock the mutex even if this function fails.

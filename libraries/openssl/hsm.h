@@ -49,6 +49,11 @@ MUST_CHECK int hsm_probe(struct error *err);
  * Unlike hsm_probe(), this function can be called while OpenSSL holds its engine lock.
  */
 bool hsm_is_in_outage(void);
+/*
+ * Returns hsm_probe()'s error code if the configuration is unusable or the estate is missing, and
+ * otherwise 0. This function can also be called while OpenSSL holds its engine lock.
+ */
+MUST_CHECK int hsm_check_files(void);
 
 struct request {
 	/*

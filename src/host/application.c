@@ -385,6 +385,11 @@ static int open_clusters(struct application *application, const char **warning, 
 	return 0;
 }
 
+int application_check_files(const struct application *application)
+{
+	return host_check_files(&application->host, config_file(application));
+}
+
 void application_fit_hint(const struct application *application, struct error *err)
 {
 	const struct config *config = application->host.config;

@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "base/guess.h"
 #include "base/hints.h"
+#include "base/leniency.h"
 #include "localhsm/config-hints.h"
 #include "localhsm/config-sdk3.h"
 #include "localhsm/config.h"
@@ -354,6 +355,25 @@ int host_open_client(
 	if (rc == 0 && !host->client)
 		rc = client_new(
 		    estate_store(host->estate), host->config, &host->ports, &host->client, err);
+	return rc;
+}
+
+int host_check_files(const struct host *host, const char *config_file)
+{
+	/* A strict mode check would open the estate, which needs OpenSSL. */
+	const struct leniency_judge judge = leniency_set_judge(LENIENCY_NO_JUDGE);
+	struct error ignored = ERROR_INIT;
+	struct host fresh = {.program = host->program};
+	int rc = home_find(&fresh.home, host->find_prefix, HOME_READ, &ignored);
+
+	if (rc == 0)
+		rc = load_config(&fresh, config_file, &ignored);
+	if (rc == 0 && config_is_template(fresh.config))
+		rc = ERR_CONFIG_HOSTNAME;
+	if (rc == 0 && !directory_is_estate(fresh.home.estate))
+		rc = ERR_ESTATE_MISSING;
+	host_close(&fresh);
+	leniency_set_judge(judge);
 	return rc;
 }
 

@@ -538,8 +538,18 @@ class HostProcessTest(lab.LabTest):
     def test_engine_init_succeeds_after_the_configuration_is_restored(self):
         os.rename(self.estate.config_path(), self.estate.path("moved"))
         initialize = self.engine_initializer()
-        self.assertEqual(initialize(), 0)
+        self.assertEqual([initialize() for _ in range(3)], [0, 0, 0])
         os.rename(self.estate.path("moved"), self.estate.config_path())
+        self.assertEqual(initialize(), 1)
+
+    @needs_engine
+    @application
+    def test_engine_init_fails_until_the_estate_exists(self):
+        home = os.environ["LOCALHSM_HOME"]
+        os.environ["LOCALHSM_HOME"] = self.estate.path("later")
+        initialize = self.engine_initializer()
+        self.assertEqual([initialize() for _ in range(3)], [0, 0, 0])
+        os.symlink(home, self.estate.path("later"))
         self.assertEqual(initialize(), 1)
 
 

@@ -28,7 +28,7 @@ static char *resolve_directory(const char *path)
 	return resolved;
 }
 
-static bool is_estate(const char *dir)
+bool directory_is_estate(const char *dir)
 {
 	return file_exists_in(dir, "estate.key") &&
 	       (file_exists_in(dir, "estate.db") || file_exists_in(dir, "estate.shared"));
@@ -43,7 +43,7 @@ static bool has_estate_name(const char *path)
 	while (dir && !found && (slash = strrchr(dir, '/')) != NULL) {
 		*slash = '\0';
 		found = text_is_among(slash + 1, estate_names, ARRAY_LENGTH(estate_names)) &&
-			is_estate(slash == dir ? "/" : dir);
+			directory_is_estate(slash == dir ? "/" : dir);
 	}
 	free(dir);
 	return found;
