@@ -15,7 +15,7 @@ from dataclasses import dataclass
 from .aws import Aws, AwsError
 from .errors import Failure, Fatal
 from .keys import TAG, Key
-from .ledger import Ledger
+from .ledger import KMS, Ledger
 from .plan import Plan
 from .report import Report
 from .state import Progress, SavedKeys, digest
@@ -124,6 +124,7 @@ class KmsKeys:
             self._first_seen[kms_key.arn] = self._waiter.now()
             self._progress.append(FIRST_SEEN, f"{kms_key.arn} {self._first_seen[kms_key.arn]}")
         self.saved.save(reference, kms_key.arn)
+        self._ledger.finish(KMS)
         self._progress.forget(f"kms-request-{reference}")
 
     def describe(self, arn: str) -> KmsKey:

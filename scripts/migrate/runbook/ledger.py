@@ -1,8 +1,8 @@
 """What a run may change: the resources that it may touch, and the items that aren't finished yet.
 
 A resource is a cluster, an HSM, a KMS key, a key, or a user, as a command names it. An item is a unit of the
-migration: "cluster", "user:NAME", "created-user:NAME", "signing-key:NAME", or "key:REFERENCE". Finished items are
-recorded for all plans in the directory, so a new plan doesn't restore what someone has revoked.
+migration: "cluster", "kms", "user:NAME", "created-user:NAME", "signing-key:NAME", or "key:REFERENCE". Finished items
+are recorded for all plans in the directory, so a new plan doesn't restore what someone has revoked.
 """
 
 from __future__ import annotations
@@ -19,6 +19,7 @@ from .report import Report
 from .state import Progress, digest
 
 CLUSTER = "cluster"  # The new cluster with its HSMs, or the change of the HSM type.
+KMS = "kms"  # The creation of the first KMS key. It shows that a Region was used, even if no key is finished there.
 UNKNOWN = "-"
 RESOURCE_OPTIONS = ("--cluster-id", "--source-cluster-id", "--destination-cluster-id", "--hsm-id", "--key-id",
                     "--username", "--filter", "--key-filter", "--payload-filter", "--wrapping-filter")
@@ -102,6 +103,15 @@ class Ledger:
     def was_finished(self, item: str) -> bool:
         """Returns true if the item has a record, even if the operator wants it repaired."""
         return (self._place(item), item) in self._finished
+
+    def other_destinations(self) -> list[str]:
+        """Returns the destinations, except the current one, that earlier runs in this directory have used."""
+        return sorted({place for place, item in self._finished if item != CLUSTER} - {self._destination_id(), UNKNOWN})
+
+    def finished_copies(self, destination: str) -> dict[str, str]:
+        """Maps the references of keys to the references or ARNs of their verified copies at a destination."""
+        return {item.partition(":")[2]: record.new_reference for (place, item), record in self._finished.items()
+                if place == destination and item.startswith("key:")}
 
     def reopen(self, item: str) -> None:
         """Treats a finished item as unfinished in this run, because the plan now asks for another result."""

@@ -45,6 +45,7 @@ class KeyCounts:
     outcomes: collections.Counter[Outcome]
     only_on_source: int
     unverified: list[str]  # Each key that couldn't be verified, with the reason.
+    has_other_destinations: bool  # If true, only_on_source is an upper bound.
 
     @property
     def migrated(self) -> int:
@@ -63,9 +64,10 @@ class KeyCounter:
     unlisted_users: list[str]
     earlier_copies: Mapping[str, EarlierCopy]
     kms_keys_with_material: Collection[str] | None  # None if there is no final inventory of the KMS keys.
+    has_other_destinations: bool
 
     def count(self) -> KeyCounts:
-        counts = KeyCounts(collections.Counter(), 0, [])
+        counts = KeyCounts(collections.Counter(), 0, [], self.has_other_destinations)
         keys = {} if self.plan.kind == "in-place" else dict(self.source_keys)
         keys.update((reference, planned.key) for reference, planned in self.plan.keys.items())
         for reference, key in keys.items():

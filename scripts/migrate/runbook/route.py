@@ -35,7 +35,7 @@ from .report import STDERR, STDOUT, Level, Report
 from .results import EARLIER_RUN, MIGRATED, PENDING, Results, Row
 from .signing import Signer
 from .source_checks import SourceCheck
-from .state import Progress, RejectedPasswords, digest
+from .state import Progress, RejectedPasswords, digest, recorded_copies
 from .summary import describe_aws_activity
 from .terms import Lines, Terms, describe_plan
 from .text import listing
@@ -342,6 +342,8 @@ class BaseRoute(abc.ABC):
         self.check_final_state()
         if self.plan.kind != "kms":
             self._check_usability()
+        for destination in self.ledger.other_destinations():
+            self._report_other_destination(destination)
         for reference, drift in self.source_check.drift.items():
             row = self.results.rows.get(reference)
             if row and row.result == MIGRATED and not self.tolerates_drift(row):
@@ -371,6 +373,22 @@ class BaseRoute(abc.ABC):
         check_keys(destination, self.final_keys(destination) or {}, carried if self.keeps_references else [],
                    self.plan, self.results, self.report)
 
+    def _report_other_destination(self, destination: str) -> None:
+        """Compares only the records with the plan, because the terms don't cover a login to another destination."""
+        self.report.note("Earlier runs in this directory used these other destinations, which this run didn't "
+                         "examine.", destination)
+        copies = recorded_copies(self.progress, self.options.mode, destination)  # Includes the unverified copies.
+        for reference, copy in self.ledger.finished_copies(destination).items():
+            copies.setdefault(reference, [copy])
+        for reference in sorted(copies):
+            planned = self.plan.keys.get(reference)
+            if not planned or not planned.is_migrated:
+                self.report.note("The current plan doesn't migrate these keys, but earlier runs recorded copies at "
+                                 "other destinations. Restricting or deleting an original doesn't change its copy, so "
+                                 "check whether you still want each copy.",
+                                 f"{planned.key if planned else reference}: {listing(copies[reference])} in "
+                                 f"{destination}")
+
     def count_keys(self) -> KeyCounts:
         source_keys = self.final_keys(self.source)
         if source_keys is None:
@@ -379,4 +397,5 @@ class BaseRoute(abc.ABC):
         return KeyCounter(self.plan, self.results, source_keys, destination_keys or {}, self.keeps_references,
                           self.options.allow_new_keys, self.source_check.compares_material,
                           self.source_check.unlisted_users, self.earlier_copies,
-                          self.inventory.kms_keys_with_material(self.source) if self.inventory else None).count()
+                          self.inventory.kms_keys_with_material(self.source) if self.inventory else None,
+                          bool(self.ledger.other_destinations())).count()

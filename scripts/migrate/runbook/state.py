@@ -2,7 +2,7 @@
 
 Released versions wrote the same files, and a new version must be able to finish their interrupted runs. Don't change
 the file names, their formats, or the way that the marker is computed. "localhsm verify" reads the files of
-SavedKeys.
+SavedKeys and the record of finished items.
 """
 
 from __future__ import annotations
@@ -167,6 +167,8 @@ class Progress(Records):
         self.finished_record = f"finished-{options.mode}-{self.source_identity}"
         self.is_rewound = False  # True if a snapshot has undone the earlier rehearsals.
         self._mode = options.mode
+        # "localhsm verify" reads this record to learn the name of finished_record.
+        self._source_record = f"source-{options.mode}-{plan.source.cluster_id}"
         tokens = self._tokens_of(self.directory)
         self.token = next((token for token in tokens if token != self.marker), secrets.token_hex(16))
         self.has_earlier_release = self.marker in tokens
@@ -195,6 +197,7 @@ class Progress(Records):
         """Saves the token first, because a directory without one looks like that of an earlier release."""
         self.shared.save(f"token-{self.directory.name}",
                          f"{self.token} {self.marker}" if self.has_earlier_release else self.token)
+        self.shared.save(self._source_record, self.source_identity)
         if not self._is_read_only:
             with self._writing():
                 make_directory(self.directory)
@@ -227,10 +230,13 @@ class SavedKeys:
 
 def recorded_copies(progress: Progress, mode: str, destination: str) -> dict[str, list[str]]:
     """Maps the references of keys to those of their copies, for every plan that has run in the directory."""
+    # KMS copies are saved in files named "keys-kms", whatever their Region, so filter them by the Region in the ARN.
+    name, region = destination.split("-", 1) if destination.startswith("kms-") else (destination, "")
     copies: dict[str, list[str]] = {}
     for directory in sorted(filter(Path.is_dir, progress.shared.directory.glob(f"{mode}-*"))):
-        for copy, original in SavedKeys(Records(directory, is_read_only=True), destination).original_of.items():
-            copies.setdefault(original, []).append(copy)
+        for copy, original in SavedKeys(Records(directory, is_read_only=True), name).original_of.items():
+            if not region or f":kms:{region}:" in copy:
+                copies.setdefault(original, []).append(copy)
     return copies
 
 

@@ -79,7 +79,9 @@ def describe_counts(counts: KeyCounts) -> str:
         return "The plan has no keys to migrate."
     verb = "was" if 1 in (total, counts.migrated) else "were"
     migrated = f"{counts.migrated} of {plural(total, 'key')} {verb} migrated"
-    text = (f"{migrated}." if left == 0 else f"{migrated}, and 1 exists only on the source." if left == 1 else
+    text = (f"{migrated}." if left == 0 else
+            f"{migrated}. {plural(left, 'key')} might exist only on the source." if counts.has_other_destinations else
+            f"{migrated}, and 1 exists only on the source." if left == 1 else
             f"{migrated}, and {left} exist only on the source.")
     return " ".join([text, *(outcome.value[counts.outcomes[outcome] != 1] % counts.outcomes[outcome]
                              for outcome in Outcome if counts.outcomes[outcome])])

@@ -391,6 +391,7 @@ class Route(CopyingRoute):
         kms_keys = [read_kms_key(entry) for entry in Json.load(path)["kms-keys"]["keys"].array()]
         self._check_imports(kms_keys)
         self._check_earlier_imports(kms_keys)
+        self._check_recorded_key_pairs(kms_keys)
 
     def _check_imports(self, kms_keys: Sequence[KmsKey]) -> None:
         by_arn = {kms_key.arn: kms_key for kms_key in kms_keys}
@@ -434,6 +435,15 @@ class Route(CopyingRoute):
                                  "'localhsm plan --leave-key KEY'.", f"{planned.key}: {copies[0].arn}")
                 self.earlier_copies[reference] = EarlierCopy(Outcome.FAILED)
 
+    def _check_recorded_key_pairs(self, kms_keys: Sequence[KmsKey]) -> None:
+        """Finds the earlier imports that no KMS key names, such as the public key of an imported key pair."""
+        by_arn = {kms_key.arn: kms_key for kms_key in kms_keys if kms_key.public_key}
+        for reference, arn in self.ledger.finished_copies(self.destination_id()).items():
+            planned, copy = self.plan.keys.get(reference), by_arn.get(arn)
+            if (planned and planned.is_waived and reference not in self.earlier_copies
+                    and copy and copy.public_key == self._public_key_of(planned)):
+                self.earlier_copies[reference] = self._judge_earlier_import(planned, copy)
+
     def _public_key_of(self, planned: PlannedKey) -> bytes:
         """Returns an empty value if the key has no known public key."""
         key = (planned.key if self.source_check.compares_material and planned.key.has_public_key else
@@ -449,7 +459,9 @@ class Route(CopyingRoute):
             return EarlierCopy(Outcome.VERIFIED if is_verified else Outcome.NOT_VERIFIED)
         subject = (f"{planned.key}: the material of {copy.arn} expires" if copy.state == "Enabled" else
                    f"{planned.key}: {copy.arn} is {copy.state}")
-        if not planned.is_unmovable or planned.key.reference not in (self.final_keys(self.source) or {}):
+        # A public key shares its private key's KMS key. The private key's check decides whether the run fails.
+        if (not planned.is_unmovable or planned.key.key_class == "public-key"
+                or planned.key.reference not in (self.final_keys(self.source) or {})):
             self.report.note("The plan doesn't migrate these keys, and their existing KMS keys don't count as "
                              "migrated.", subject)
             return EarlierCopy(unmigrated_outcome(planned), exists=copy.state != "PendingImport")

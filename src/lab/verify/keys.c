@@ -540,11 +540,15 @@ static void list_excluded_key(
 
 /*
  * Compares an excluded or unmovable key with a copy from a backup or an earlier migration. A
- * difference is only a warning if the user has excluded or deleted the original.
+ * difference is only a warning if the user has excluded or deleted the original. It is also a
+ * warning for a public key in KMS, because the row of its private key judges the same KMS key.
  */
 static void judge_earlier_copy(struct verification *verification, const struct planned_key *key,
     struct row *row, struct tally *tally)
 {
+	const bool needs_copy = key->waiver == WAIVER_FINAL && !row->is_deleted &&
+				!(key->kms_key && is_public_key(key));
+
 	if (key->kms_key)
 		verify_judge_kms_key(verification, key, row);
 	else
@@ -563,7 +567,7 @@ static void judge_earlier_copy(struct verification *verification, const struct p
 		verify_add_detail(verification, row,
 		    "The plan doesn't migrate this key. The destination might have a copy of this "
 		    "key, but the match can't be confirmed.");
-	if (row->n_differences > 0 && key->waiver == WAIVER_FINAL && !row->is_deleted) {
+	if (row->n_differences > 0 && needs_copy) {
 		verify_add_detail(verification, row,
 		    "Don't delete the key from the destination, because there is no way to copy it "
 		    "from the source again. Correct the differences on the destination, or exclude "

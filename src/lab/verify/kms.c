@@ -133,6 +133,29 @@ static void keep_best_match(struct planned_key *key, struct kms_key *candidate)
 		key->kms_key = candidate;
 }
 
+static struct kms_key *find_by_arn(const struct verification *verification, const char *arn)
+{
+	const struct kms_key wanted = {.arn = or_empty(arn)};
+
+	return bsearch(&wanted, verification->kms_keys, verification->n_kms_keys, sizeof(wanted),
+	    compare_texts);
+}
+
+/*
+ * Finds an earlier import that no description names. Either the description was edited, or the key
+ * is the public key of an imported key pair.
+ */
+static void pair_recorded_import(const struct verification *verification, struct planned_key *key)
+{
+	struct kms_key *recorded = find_by_arn(verification, key->recorded_arn);
+
+	if (!recorded || key_differences(&key->wanted, &recorded->facts, ALL_FACTS) != 0)
+		return;
+	if ((key_evidence(&recorded->facts).digits && key_evidence(&key->wanted).digits) ||
+	    (recorded->facts.reference == 0 && !is_public_key(key)))
+		keep_best_match(key, recorded);
+}
+
 /*
  * Matches each key in the migration plan with a KMS key, using the key reference in the KMS key's
  * description. If the description was edited, uses the ARN that the runbook recorded instead.
@@ -151,13 +174,13 @@ void verify_pair_kms_keys(struct verification *verification)
 		    FIND_REFERENCE(plan->keys, plan->n_keys, all[i].facts.reference), &all[i]);
 	for (size_t i = 0; i < plan->n_keys; i++) {
 		struct planned_key *key = &plan->keys[i];
-		const struct kms_key wanted = {
-		    .arn = key->runbook_result ? key->runbook_result->new_reference : ""};
-		struct kms_key *recorded =
-		    bsearch(&wanted, all, count, sizeof(*all), compare_texts);
+		struct kms_key *recorded = find_by_arn(
+		    verification, key->runbook_result ? key->runbook_result->new_reference : NULL);
 
 		if (recorded && recorded->facts.reference == 0 && !recorded->is_paired)
 			keep_best_match(key, recorded);
+		if (!key->kms_key && key->waiver != WAIVER_NONE)
+			pair_recorded_import(verification, key);
 		if (key->kms_key)
 			key->kms_key->is_paired = true;
 	}

@@ -222,7 +222,9 @@ static void put_keys_on_source(struct page *page, const struct verification *ver
 
 	if (verification->keys_only_on_source == 0)
 		return;
-	page_put(page, PAGE_SUBHEADING, "Keys that exist only on the source");
+	page_put(page, PAGE_SUBHEADING,
+	    verification->n_other_destinations > 0 ? "Keys that might exist only on the source"
+						   : "Keys that exist only on the source");
 	page_put(page, PAGE_PARAGRAPH,
 	    "Don't delete the source cluster while you still need a key that wasn't migrated.");
 	count = put_unmigrated_rows(page, &verification->left, 0);

@@ -77,6 +77,7 @@ struct planned_key {
 	 */
 	bool is_copy_unconfirmed;
 	bool was_copied; /* True if the runbook's saved progress records a copy of the key. */
+	const char *recorded_arn; /* The key's KMS key according to the saved progress, or NULL. */
 	enum waiver waiver;
 	bool lacks_attributes; /* True if the key's attributes were unknown when the plan was
 				  created. */
@@ -302,6 +303,9 @@ struct verification {
 	const char *mode; /* Selects the runbook's files. It is "real" or "rehearsal". */
 	struct recorded_copy *recorded_copies;
 	size_t n_recorded_copies;
+	/* If earlier plans had other destinations, 'keys_only_on_source' is an upper bound. */
+	const char **other_destinations;
+	size_t n_other_destinations;
 	struct created_clone created_clone;
 	struct kms_key *kms_keys;
 	size_t n_kms_keys, n_unreadable_kms_keys;
@@ -543,6 +547,11 @@ static inline bool is_clone(const struct migration_plan *plan)
 static inline bool is_in_place(const struct migration_plan *plan)
 {
 	return plan->kind == DESTINATION_IN_PLACE;
+}
+
+static inline bool is_public_key(const struct planned_key *key)
+{
+	return key_knows(&key->wanted, FACT(ATTR_CLASS)) && key->wanted.class == KEY_CLASS_PUBLIC;
 }
 
 static inline const char *or_empty(const char *text)

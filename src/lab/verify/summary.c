@@ -100,11 +100,17 @@ static const char *write_headline(struct verification *verification)
 	for (enum key_category category = 0; category < KEY_CATEGORIES; category++)
 		total += keys[category];
 	bytes_append_format(&text, "%s: ", describe_result(verification));
-	if (total == 0)
+	if (total == 0) {
 		bytes_append_text(&text, "The plan has no keys to migrate.");
-	else
+	} else if (verification->n_other_destinations > 0) {
+		verdict_append_key_counts(&text, migrated, total, 0);
+		SAY_COUNT(&text, verification->keys_only_on_source,
+		    "%zu key might exist only on the source.",
+		    "%zu keys might exist only on the source.");
+	} else {
 		verdict_append_key_counts(
 		    &text, migrated, total, verification->keys_only_on_source);
+	}
 	return pool_take(&verification->pool, &text);
 }
 

@@ -166,12 +166,17 @@ class KmsTest(Case):
         key = "--key-id", self.migrate_for("SIGN_VERIFY")
         description = self.aws("kms", "describe-key", *key)["KeyMetadata"]["Description"]
         self.make_plan("--to", "kms", *ONE_KEY)
-        self.assertIn("2 migrated keys passed verification", self.migrate().stdout)
+        self.assertIn("3 migrated keys passed verification", self.migrate().stdout)
         self.estate.lab_command("kms", "update-key-description", *key, "--region", REGION, "--description",
                                 re.sub(r"0x\w+", inventory.keys[0]["key-reference"], description))
-        record, = self.book.glob("state/*/keys-kms")
-        record.write_text(re.sub(f".* {key[1]} .*\n", "", record.read_text()))
-        self.assertIn("1 of 5 keys was migrated, and 4 exist only on the source", self.migrate().stdout)
+        # The KMS key never counts as a copy of "other". It counts for both keys of "pair" while any record names it.
+        for pattern, counts in (("state/*/keys-kms", "3 of 5 keys were migrated, and 2 exist only on the source"),
+                                ("state/finished-*", "1 of 5 keys was migrated, and 4 exist only on the source")):
+            record, = self.book.glob(pattern)
+            record.write_text(re.sub(f".* {key[1]}\\b.*\n", "", record.read_text()))
+            result = self.migrate()
+            self.assertIn(counts, result.stdout)
+            self.assertIn(counts, self.verify(result)["summary"])
 
     def test_a_refused_run_does_not_delete_an_adopted_key(self):
         self.make_plan("--to", "kms", *ONE_KEY)

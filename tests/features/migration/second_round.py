@@ -4,10 +4,12 @@
 import json
 import random
 import re
+import shutil
+import time
 
 import lab
 from lab import PASSWORD
-from runbook_case import SOURCE, Inventory, RunbookTest, login
+from runbook_case import REGION, SOURCE, Inventory, RunbookTest, login
 
 ONE_KEY = "--filter", "attr.label=trial"
 EXPIRED_AWS = """#!/bin/sh
@@ -145,6 +147,100 @@ class EarlierCopiesTest(Case):
         self.aws("kms", "delete-imported-key-material", "--key-id", first)
         self.make_plan("--to", "kms")
         self.assertCounts(1, "1 of 2 keys was migrated, and 1 exists only on the source")
+
+    def test_a_kms_key_with_an_edited_description_is_still_a_copy(self):
+        self.make_plan("--to", "kms", *ONE_KEY)
+        self.migrate()
+        (first,), = self.kms_keys().values()
+        self.estate.lab_command("kms", "update-key-description", "--key-id", first, "--description", "Production",
+                                "--region", REGION)
+        self.make_plan("--to", "kms", "--filter", "attr.label=cards")
+        self.assertCounts(0, "2 of 2 keys were migrated. 1 migrated key passed verification")
+
+    def import_key_pair(self):
+        """Imports the keys "private" and "public", but not "trial", and returns the ARN of the KMS key."""
+        inventory = Inventory(random.Random(1), 1, "hsm2m.medium")
+        inventory.add_pair("private", "secp256r1")
+        inventory.keys[-1]["attributes"]["label"] = "public"
+        inventory.add("trial")
+        self.make_estate(inventory)
+        self.make_plan("--to", "kms", "--leave-key", "trial")
+        self.migrate()
+        (pair,), = self.kms_keys().values()
+        return pair
+
+    def test_an_earlier_import_includes_the_public_key(self):
+        pair = self.import_key_pair()
+        self.change(SOURCE, "private")
+        for options in (), ("--leave-key", "public"), ONE_KEY:
+            self.make_plan("--to", "kms", *options)
+            self.assertCounts(0, "3 of 3 keys were migrated. 3 migrated keys passed verification")
+        self.aws("kms", "delete-imported-key-material", "--key-id", pair)
+        self.assertCounts(0, "1 of 3 keys was migrated, and 2 exist only on the source")
+
+    def test_an_expiring_key_pair_fails_only_while_the_plan_relies_on_its_private_key(self):
+        target = "--key-id", self.import_key_pair()
+        token = self.kms_parameters(target, "RSA_AES_KEY_WRAP_SHA_256")
+        with self.wrapping(SOURCE, "kms.pem") as wrap:
+            blob = wrap(*(key for key in self.before.values() if key["attributes"]["label"] == "private"), "rsa-aes")
+        next_month = str(int(time.time()) + 30 * 86400)
+        self.assertTrue(self.kms_imports(target, token, blob, "KEY_MATERIAL_EXPIRES", "--valid-to", next_month))
+        self.change(SOURCE, "private")
+        self.make_plan("--to", "kms")
+        self.assertCounts(1, "1 key can't be migrated. 1 key failed")
+        self.make_plan("--to", "kms", "--leave-key", "private")
+        self.assertCounts(0, "1 key was excluded. 1 key can't be migrated")
+        self.change(SOURCE, "private", "delete")
+        self.make_plan("--to", "kms")
+        self.assertIn("expires", self.assertCounts(0, "1 migrated key passed verification. 1 key can't be migrated"))
+
+    def test_a_plan_for_another_region_reports_an_unfinished_import(self):
+        self.make_plan("--to", "kms", *ONE_KEY)
+        self.migrate(status=137, env={"KILL_PATTERN": "import-key-material", "KILL_AFTER": "1"})
+        (imported,), = self.kms_keys().values()
+        self.make_plan("--to", "kms", "--region", "us-west-2", "--filter", "attr.label=cards")
+        self.assertRegex(self.assertCounts(0, "1 of 2 keys was migrated. 1 key might exist only on the source"),
+                         f'"trial": {imported} in kms-{REGION}\n')
+
+    def test_verify_reads_the_records_of_its_own_source(self):
+        self.make_plan("--to", "kms", *ONE_KEY)
+        self.migrate()
+        self.make_plan("--to", "cluster", "--unrelated", "--filter", "attr.label=cards")
+        self.migrate()
+        inventory = str(self.book / "first-inventory")
+        shutil.copytree(self.book / "lists-rehearsal", inventory)
+        plan = shutil.copy(self.book / "plan.json", self.book / "first-plan.json")
+        verify = ("localhsm", "verify", "--plan", str(plan), "--inventory", inventory)
+        other = self.new_cluster()
+        self.estate.lab_command("plan", "--source-cluster-id", other, "--to", "kms", "--region", "us-west-2",
+                                "--runbook", str(self.book))
+        self.migrate()
+        result = self.estate.run(*verify, "--destination-cluster-id", other)
+        self.assertEqual(re.findall(r"another destination \((.*?)\)", result.stdout), [f"kms-{REGION}"], str(result))
+
+    def test_a_plan_for_another_destination_reports_the_earlier_copies(self):
+        self.make_plan("--to", "kms", *ONE_KEY)
+        self.migrate()
+        (imported,), = self.kms_keys().values()
+        self.change(SOURCE, "trial")
+        self.make_plan("--to", "cluster", "--unrelated")
+        counts = "1 of 2 keys was migrated. 1 key might exist only on the source"
+        self.assertRegex(self.assertCounts(0, counts), f'(?s)Don.t delete the source.*"trial": \\S*{imported} in kms-')
+        other = self.new_cluster()
+        self.make_plan("--to", "kms", *ONE_KEY)
+        self.assertRegex(self.assertCounts(0, counts), f'"cards": 0x\\w+ in {other}')
+        self.change(SOURCE, "cards", "delete")
+        self.make_plan("--to", "kms")
+        result = self.migrate()
+        self.assertRegex(result.stdout, f"0x\\w+: 0x\\w+ in {other}")
+        self.assertIn(f"another destination ({other})", json.dumps(self.verify(result, 0)))
+
+    def test_a_rehearsal_that_a_snapshot_has_undone_leaves_no_other_destination(self):
+        self.estate.lab_command("snapshot", "save", "before")
+        for destination in ("cluster", "--unrelated"), ("kms",):
+            self.make_plan("--to", *destination, *ONE_KEY)
+            self.assertCounts(0, "1 of 2 keys was migrated, and 1 exists only on the source")
+            self.estate.lab_command("snapshot", "load", "--replace", "before")
 
 
 class AdminsTest(Case):
