@@ -36,8 +36,10 @@ printf %s $store"""
 # An intermediate CA under root.crt that expires in five days.
 SHORT_LIVED_CA = """set -e
 request() { openssl req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj "/CN=$1" -keyout "$1.key"; }
-[ -e root.crt ] || request root | openssl x509 -req -key root.key -days 3650 -out root.crt \\
-    -extfile <(echo basicConstraints=CA:TRUE)
+if [ ! -e root.crt ]; then
+    request root >root.csr
+    openssl x509 -req -in root.csr -key root.key -days 3650 -out root.crt -extfile <(echo basicConstraints=CA:TRUE)
+fi
 request middle | openssl x509 -req -CA root.crt -CAkey root.key -days 5 -out middle.crt \\
     -extfile <(echo basicConstraints=CA:TRUE)
 """
