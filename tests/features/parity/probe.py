@@ -225,8 +225,10 @@ class Recording(Case):
         self.wrap(TALKATIVE)
         result = self.probe(*words)
         texts = result.stderr + "".join(f"{each['out']}{each['err']}{each['file']}" for each in self.steps.values())
-        for word in (*private, SECRET, "Lh1-", "fe80", "mallory", self.estate.dir):
-            self.assertNotIn(word, texts + json.dumps([self.records[0], self.records[-1]]))
+        lines = [*texts.splitlines(), json.dumps([self.records[0], self.records[-1]])]
+        # Search for "fe80:" rather than "fe80", because a random RSA modulus can contain any four hex digits.
+        for word in (*private, SECRET, "Lh1-", "fe80:", "fe00:7", "mallory", self.estate.dir):
+            self.assertEqual([line for line in lines if word in line], [], word)
         self.assertIn("<cluster-id> <user> <address> <address> <serial> <serial>", self.steps["user-list"]["err"])
         self.assertNotIn(SECRET, self.estate.read("arguments").decode())
         self.assertEqual(os.listdir(self.estate.path("tmp")), [])

@@ -475,7 +475,7 @@ class Output(PlanCase):
                                  for number, label in enumerate(labels)])
         markdown = self.document("markdown")
         self.assertIn("`_root_`", markdown.split("## Cutover")[1])
-        self.assertNotRegex(re.sub("`[^`]*`", "", markdown), r"www|_root|\[a\]|\*c|@d")
+        self.assertNotRegex(re.sub("`[^`]*`", "", markdown), r"www\.|_root|\[a\]|\*c|@d")
 
     def test_summary_and_cutover_report_keys_left_on_the_source(self):
         estate = self.twin(keys_of({label: TABLE[label] for label in ("aes", "sealed", "guarded", "signer")}))

@@ -76,7 +76,7 @@ class StatusTest(LabTest):
 
     def test_healthy_estate_shows_no_problems_and_is_unchanged(self):
         stored = self.estate.tables()
-        self.assertNotRegex(self.screen().lower(), "fault|unreachable|inconsistent|!|kms|progress|warning|health")
+        self.assertNotRegex(self.screen().lower(), r"fault|unreachable|inconsistent|!|\bkms\b|progress|warning|health")
         self.assertEqual(self.estate.tables(), stored)
 
     def test_a_cluster_that_no_client_can_reach(self):
