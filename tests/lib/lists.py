@@ -5,6 +5,9 @@ import os
 import time
 
 CLUSTER, NEW_CLUSTER = "cluster-abcdefghijk", "cluster-lmnopqrstuv"
+# Dates for the inventories of a migration. The current time is unsuitable, because a test can save two inventories
+# within one second, and 'localhsm verify' rejects a source inventory that has the same date as the plan's inventory.
+BEFORE_MIGRATION, AFTER_MIGRATION = "2025-03-01T10:00:00Z", "2025-03-01T11:00:00Z"
 # Attributes that depend on the key material. They differ in a twin, which has dummy keys.
 MATERIAL = ("check-value", "ec-point", "modulus")
 FALSE = ("always-sensitive", "derive", "local", "never-extractable", "sign", "trusted", "unwrap", "verify", "wrap",

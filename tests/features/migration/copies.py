@@ -86,10 +86,10 @@ class CopiesTest(LabTest):
             self.material[side, answer["key"]["key-reference"]] = material
         return answers[-1]["matched_keys"]
 
-    def save(self, directory, keys):
+    def save(self, directory, keys, date):
         shutil.rmtree(self.estate.path(directory), ignore_errors=True)
         for side, cluster in LISTED_IDS.items():
-            files = lists.collected(cluster, USERS, keys[side], HsmType="hsm2m.medium",
+            files = lists.collected(cluster, USERS, keys[side], date, HsmType="hsm2m.medium",
                                     Certificates=lists.certificate(side))
             files[f"{cluster}/clusters.json"] = files.pop("clusters.json")
             lists.write(self.estate.path(directory), files)
@@ -136,8 +136,8 @@ class CopiesTest(LabTest):
 
     def judge_lists(self, name, keys):
         ids = LISTED_IDS.values()
-        self.save("before", {**keys, "destination": []})
-        self.save("lists", keys)
+        self.save("before", {**keys, "destination": []}, lists.BEFORE_MIGRATION)
+        self.save("lists", keys, lists.AFTER_MIGRATION)
         before, after = (self.estate.lab_command("plan", "--lists", each, *both(*ids)) for each in ("before", "lists"))
         copies = copies_of_plan(after.data)
         self.assert_certain_copies_are_true(copies)

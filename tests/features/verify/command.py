@@ -14,7 +14,7 @@ import lab
 import lists
 import signing
 from lab import PASSWORD, LabTest
-from lists import CLUSTER as SOURCE, NEW_CLUSTER as OTHER
+from lists import AFTER_MIGRATION, BEFORE_MIGRATION, CLUSTER as SOURCE, NEW_CLUSTER as OTHER
 
 ORIGIN = {"local": True, "always-sensitive": True}
 REGISTERED = [{"strategy": "token-sign", "status": "enabled"}]
@@ -90,8 +90,8 @@ class Side:
         # Tests can override fields of an inventory file's 'data' object in self.data, and whole files in self.files.
         self.data, self.files = {}, {}
 
-    def lists(self):
-        files = lists.collected(self.cluster, self.users, self.keys, **self.description)
+    def lists(self, date=AFTER_MIGRATION):
+        files = lists.collected(self.cluster, self.users, self.keys, date, **self.description)
         for name, members in self.data.items():
             files[f"{self.cluster}/{name}.json"]["data"].update(members)
         return {**files, **self.files}
@@ -108,8 +108,8 @@ class VerifyTest(LabTest):
         cls.estate = estate = lab.Estate(cls.lab, "estate")
         # Bob owns these destination keys. They have the same labels as alice's keys, but she can't see them.
         cls.foreign = [secret(800, "mac", owner="bob"), make_key(801, "orders", "bob", wrap_with_trusted=True)]
-        lists.write(estate.path("before/source"), Side(SOURCE, source_keys()).lists())
-        lists.write(estate.path("before/other"), unrelated(cls.foreign).lists())
+        lists.write(estate.path("before/source"), Side(SOURCE, source_keys()).lists(BEFORE_MIGRATION))
+        lists.write(estate.path("before/other"), unrelated(cls.foreign).lists(BEFORE_MIGRATION))
         estate.lab_command("set", "password-cost", "fast")
         estate.lab_command("twin", "before", "--password", PASSWORD)
         cls.plans = {name: estate.lab_command("plan", "--source-cluster-id", SOURCE, *options).data
