@@ -56,6 +56,20 @@ def look_for_hidden_values(state, known, truth):
         truth.seen.update({("quorum", service): MIXED for service in hidden if values.get(service) == hidden[service]})
 
 
+def look_for_lost_deletions(state, known, truth):
+    """Detects deleted users who are still on all HSMs. An unreachable HSM makes every user appear inconsistent."""
+    unclear = [("user", name) for name, person in known.people.items()
+               if not person.is_wanted and truth.seen.get(("user", name)) == MIXED]
+    if not unclear:
+        return
+    without_faults = Truth()
+    state.restore()
+    state.estate.lab_command("fault", "clear")
+    with Session(state.estate, known) as session:
+        look_at_users(session, without_faults)
+    truth.seen.update({user: True for user in unclear if without_faults.seen.get(user) is True})
+
+
 def look_at_keys(session, truth):
     answer = session.ask("key list --verbose") or {}
     listed = {key["key-reference"]: key for key in answer.get("matched_keys", [])}
@@ -156,6 +170,7 @@ def find_truth(state, known, with_backups):
         if look_at_users(session, truth):
             try_people(session, truth)
     look_for_hidden_values(state, known, truth)
+    look_for_lost_deletions(state, known, truth)
     if with_backups:
         try_backups(state, truth)
     state.restore()

@@ -297,6 +297,23 @@ class Worlds(lab.LabTest):
         after = find_truth(State(trial.estate), trial.known, False)
         self.assertEqual(harm(trial.known, before, after), {("export", "alice", "for-escrow")})
 
+    def test_oracle_distinguishes_a_restored_user_from_a_deletion_that_reached_no_hsm(self):
+        for losing_hsms, expected in (1, {("user", "erin", "undone")}), (2, set()):
+            trial = Trial(self.lab, "pair", [])
+            world, known = trial.world, trial.known
+            world.new_user("erin")
+            for hsm in world.hsms()[:losing_hsms]:
+                world.localhsm(f"fault set --hsm-id {hsm} --kind lost-write")
+            self.assertTrue(world.on_user("delete", "erin", ""))
+            known.people["erin"].is_wanted = False
+            world.localhsm("fault clear")
+            world.localhsm(f"fault set --hsm-id {world.hsms()[1]} --kind unreachable")
+            before = find_truth(State(trial.estate), known, False)
+            world.localhsm("fault clear")
+            world.on_user("create", "erin", f"--password {lab.PASSWORD}")
+            after = find_truth(State(trial.estate), known, False)
+            self.assertEqual(harm(known, before, after), expected)
+
     def test_oracle_detects_copies_that_are_visible_to_different_logins(self):
         trial = Trial(self.lab, "pair", [])
         world, known = trial.world, trial.known
