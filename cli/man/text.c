@@ -108,6 +108,20 @@ static void change_kind(enum text_kind from, enum text_kind to, struct bytes *ou
 		bytes_append_text(out, ".Bd -literal -offset indent\n");
 }
 
+/* A subheading starts its own paragraph, so mandoc rejects a paragraph macro before it. */
+static void append_subheading(const char *title, struct bytes *out)
+{
+	const size_t len = strlen(".Pp\n");
+
+	if (out->len >= len && strcmp(bytes_text(out) + out->len - len, ".Pp\n") == 0) {
+		out->len -= len;
+		out->data[out->len] = '\0';
+	}
+	bytes_append_text(out, ".Ss ");
+	man_argument(title, out);
+	bytes_append_char(out, '\n');
+}
+
 void man_paragraphs(const char *text, struct bytes *out)
 {
 	struct bytes piece = BYTES_INIT;
@@ -128,6 +142,11 @@ void man_paragraphs(const char *text, struct bytes *out)
 		broken = false;
 		change_kind(before, kind, out);
 		before = kind;
+		if (kind == TEXT_PROSE && strncmp(bytes_text(&piece), "## ", 3) == 0) {
+			append_subheading(bytes_text(&piece) + 3, out);
+			at += strspn(text + at, "\n");
+			continue;
+		}
 		if (kind == TEXT_ITEM)
 			bytes_append_text(out, ".It\n");
 		if (kind == TEXT_LITERAL)

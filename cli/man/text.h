@@ -15,7 +15,11 @@ void man_argument(const char *text, struct bytes *out);
 void man_reference(const char *page, struct bytes *out);
 /* Appends the lines of one paragraph: a new line for each sentence, none long. */
 void man_sentences(const char *text, struct bytes *out);
-/* Appends paragraphs as text_next divides them: prose, lists, literal lines. */
+/*
+ * Appends paragraphs as text_next divides them: prose, lists, literal lines. A paragraph that
+ * starts with "## " becomes a subheading. The help doesn't know that syntax, so use it only in text
+ * that the man page alone shows, such as a command's 'details' or 'section'.
+ */
 void man_paragraphs(const char *text, struct bytes *out);
 /* The same with "term<TAB>text" lines as a tagged list; macro is what terms are set in: "Ev". */
 void man_terms(const char *text, const char *macro, struct bytes *out);

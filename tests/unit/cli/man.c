@@ -117,6 +117,19 @@ START_TEST(escapes)
 }
 END_TEST
 
+START_TEST(subheadings)
+{
+	struct bytes text = BYTES_INIT;
+
+	man_terms("## One\n\nA.\n\n- B.\n\n## Two\n\nc\tD.\n\n## Three\n\nE.", "Sy", &text);
+	ck_assert_str_eq(bytes_text(&text),
+	    ".Ss \"\\&One\"\nA.\n.Pp\n.Bl -dash -compact\n.It\nB.\n.El\n"
+	    ".Ss \"\\&Two\"\n.Bl -tag -width Ds\n.It Sy \"\\&c\"\nD.\n.El\n"
+	    ".Ss \"\\&Three\"\nE.\n");
+	bytes_done(&text);
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("man");
@@ -128,6 +141,7 @@ int main(void)
 	tcase_add_test(cases, unknown_command);
 	tcase_add_test(cases, lines_are_short_and_safe);
 	tcase_add_test(cases, escapes);
+	tcase_add_test(cases, subheadings);
 	suite_add_tcase(suite, cases);
 	return unit_run(suite);
 }
