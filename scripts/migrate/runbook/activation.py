@@ -37,7 +37,7 @@ def is_complete_pem(path: Path) -> bool:
 
 
 def is_initialized(cluster: Cluster) -> bool:
-    return cluster.description.state not in ("", "UNINITIALIZED")
+    return cluster.description.state not in ("", "CREATE_IN_PROGRESS", "UNINITIALIZED")
 
 
 class CertificateAuthority:

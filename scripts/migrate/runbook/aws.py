@@ -49,6 +49,7 @@ class Hsm:
     state: str
     zone: str
     address: str
+    ipv6_address: str  # Empty unless the cluster is dual-stack.
 
 
 @dataclass(frozen=True)
@@ -91,8 +92,8 @@ def read_tags(resource: Json) -> tuple[tuple[str, str], ...]:
 
 
 def read_description(cluster: Json) -> Description:
-    hsms = [Hsm(hsm["HsmId"].text(), hsm["State"].text(), hsm["AvailabilityZone"].text_or(""), hsm["EniIp"].text_or(""))
-            for hsm in cluster["Hsms"].array_or_empty()]
+    hsms = [Hsm(hsm["HsmId"].text(), hsm["State"].text(), hsm["AvailabilityZone"].text_or(""), hsm["EniIp"].text_or(""),
+                hsm["EniIpV6"].text_or("")) for hsm in cluster["Hsms"].array_or_empty()]
     subnets = cluster["SubnetMapping"].scalars()
     return Description(
         id=cluster["ClusterId"].text(),

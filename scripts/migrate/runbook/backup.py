@@ -3,7 +3,8 @@
 AWS has no operation that creates a backup, but it creates one whenever an HSM is deleted. This module therefore adds a
 temporary HSM to the source and deletes it. HSMs have no tags, so the record "extra-hsm" identifies it: first by the IP
 address that is about to be requested, and then by its ID. An HSM that no record names is never deleted. The record of
-an earlier plan counts only if it has the ID, because that plan may have had another source with the same addresses.
+an earlier plan counts only if it has the ID, because that plan may have had another source with the same addresses. A
+plan for an existing clone also needs --adopt, because its terms and IAM actions don't mention a deletion.
 
 An address and a chosen backup are only intentions, so both expire. Someone else's HSM can get the address later, and an
 old backup restores passwords, users, and keys that have been replaced since. The HSM's ID doesn't expire.
@@ -19,6 +20,7 @@ from typing import Callable, Sequence
 
 from .aws import COMMON_REJECTIONS, Aws, AwsError, read_tags
 from .cluster import Cluster
+from .cluster_checks import TEMPORARY_HSM_IN_PLAN
 from .connection import CRYPTO_USER
 from .errors import Failure, Fatal, NotSent, PermanentFailure
 from .gate import Precondition
@@ -105,9 +107,10 @@ class Backups:
     def _hsms_of_other_plans(self) -> list[str]:
         """Omits an HSM that the source needs to keep two active HSMs, or to stay in that HSM's Availability Zone."""
         hsms, recorded = self._source.description.hsms, self._progress.hsms_of_other_plans()
+        deletable = recorded if self._plan.kind == "new-clone" else recorded.intersection(self._options.adopted)
         temporary = {*recorded, self._recorded_hsm()[0]}
         zones = [hsm.zone for hsm in hsms if hsm.state == "ACTIVE" and hsm.id not in temporary]
-        return [hsm.id for hsm in hsms if hsm.id in recorded and hsm.zone in zones and len(zones) >= MIN_HSMS]
+        return [hsm.id for hsm in hsms if hsm.id in deletable and hsm.zone in zones and len(zones) >= MIN_HSMS]
 
     def _recorded_hsm(self) -> tuple[str, bool]:
         """Returns the ID of the HSM that matches the record, if any, and whether the record still proves anything."""
@@ -252,7 +255,7 @@ class Backups:
         if self.may_have_extra_hsm:  # The new description may show that an earlier plan's HSM is gone.
             name = self.find_extra_hsm() or (self._progress.read(EXTRA_HSM) or "").partition(" ")[0]
             self._report.note(f"The source may still have the temporary HSM ({name}) that the runbook added."
-                              f"{self._cost} To delete the HSM, run the runbook again.")
+                              f"{self._cost} To delete the HSM, run the runbook again. {TEMPORARY_HSM_IN_PLAN}")
             if not self._has_enough_hsms(without=""):
                 self._report.fail(f"The source has only {plural(self._source.description.active_hsms, 'active HSM')}, "
                                   f"but needs {self._needed_hsms}. Applications may be unable to use their keys. Add "

@@ -108,6 +108,12 @@ class ClusterRoute(CopyingRoute):
         check_is_ready(self.destination, self.report)
         check_type_and_mode(self.destination, self.report)
 
+    def check_hsm_count(self, advice: str) -> None:
+        """A plan doesn't count the temporary HSM of an earlier plan if it finds the record of that HSM."""
+        recorded = self.progress.hsms_of_other_plans()
+        if sum(not recorded & {hsm.id, hsm.address} for hsm in self.source.description.hsms) != self.plan.source.hsms:
+            super().check_hsm_count(advice)
+
     def check_planned_work(self) -> None:
         originals = map(self.source.find_key, (key.reference for key in self.pending_keys("wrap", "trusted-wrap")))
         self.signature_test.check_curves(key for key in originals if key)
@@ -144,7 +150,7 @@ class ClusterRoute(CopyingRoute):
             self._check_destination_contents()
         elif self.destination.configuration():
             self.report.finding(Level.STOP, f"cloudhsm-cli can't reach the destination. {problem} "
-                                f"{self.client_setup.network_advice()}")
+                                f"{self.client_setup.connection_advice()}")
         else:
             self.report.finding(Level.NOT_CHECKED, "The destination is not in the client configuration. The runbook "
                                 "will add the destination to that configuration when the migration starts. It will "

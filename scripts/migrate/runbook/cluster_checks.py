@@ -18,6 +18,8 @@ from .state import Progress
 FOREIGN_TEMPORARY_KEYS = ("These temporary keys belong to another migration. If they are marked as trusted, they can "
                           "be used to export keys that have wrap-with-trusted=true. If that migration is no longer "
                           "running, delete these temporary keys, or have the runbook delete them with --adopt.")
+TEMPORARY_HSM_IN_PLAN = ("A new plan counts that HSM unless it finds the runbook's record of it, so write any new plan "
+                         "to this directory, or to an up-to-date copy of it.")
 
 
 def describe_cluster(cluster: Cluster, report: Report) -> bool:
@@ -126,5 +128,6 @@ def report_abandoned_hsms(source: Cluster, to_delete: Collection[str], progress:
                   f"The source's HSM {hsm.id} has the IP address that the runbook requested for an earlier plan's "
                   "temporary HSM. Its CreateHsm event in CloudTrail shows whether the runbook created it.")
         cost = options.if_real(" AWS charges for that HSM until it is deleted.")
-        report.announce(f"{origin} This run doesn't delete that HSM.{cost} If you don't need it, and the source has "
-                        f"enough other active HSMs, run:\n    {hsm_deletion_command(source, hsm.id, options)}")
+        report.announce(f"{origin} This run doesn't delete that HSM.{cost} {TEMPORARY_HSM_IN_PLAN} If you don't "
+                        "need the HSM, and the source has enough other active HSMs, run:\n"
+                        f"    {hsm_deletion_command(source, hsm.id, options)}")

@@ -9,6 +9,7 @@ import stat
 import time
 from pathlib import Path
 
+from .client_config import ConfiguredCluster
 from .cluster import Cluster
 from .errors import Failure, Fatal
 from .files import certificates_in, flush, read_possibly_truncated, write_durably
@@ -18,8 +19,16 @@ from .host import Host, sleep
 from .options import Options
 from .report import Level, Report
 from .state import pem_fingerprint
+from .text import listing, shell_command
 
 WRONG_ISSUER = {(code, "0") for code in ("7", "18", "20", "21")}  # The codes and depth that "openssl verify" prints.
+
+
+def mtls_options(entry: ConfiguredCluster) -> list[str]:
+    """Returns the configure-cli options that give another entry the same client certificate for mutual TLS."""
+    if not (entry.tls_certificate and entry.tls_key):
+        return []
+    return ["--client-cert-hsm-tls-file", entry.tls_certificate, "--client-key-hsm-tls-file", entry.tls_key]
 
 
 class ClientSetup:
@@ -43,9 +52,8 @@ class ClientSetup:
         source = self._source.configuration()
         if source and source.ca_file and not self.ca_cert:
             self.ca_cert = Path(source.ca_file)
-        if source and source.tls_certificate and source.tls_key:
-            self._tls_options = ["--client-cert-hsm-tls-file", source.tls_certificate,
-                                 "--client-key-hsm-tls-file", source.tls_key]
+        if source:
+            self._tls_options = mtls_options(source)
 
     def connection_problem(self) -> str:
         """Lists the destination's users. Returns why that failed, or an empty string."""
@@ -57,7 +65,28 @@ class ClientSetup:
             return str(failure)
         return ""
 
-    def network_advice(self) -> str:
+    def connection_advice(self) -> str:
+        entry, hsms = self._destination.configuration(), self._destination.description.hsms
+        if not hsms:
+            return "The destination has no HSMs. Add HSMs to it."
+        if entry and not any({hsm.address, hsm.ipv6_address}.intersection(entry.addresses) for hsm in hsms):
+            return self._address_advice(entry)
+        return self._network_advice()
+
+    def _address_advice(self, entry: ConfiguredCluster) -> str:
+        """The runbook doesn't run these commands, because the operator may have written the entry, as for a tunnel."""
+        cluster, program = self._destination, self._configure_cli or "configure-cli"
+        commands = [[program, "remove-cluster", "--cluster-id", cluster.id],
+                    [program, "add-cluster", "--cluster-id", cluster.id, "--region", cluster.region,
+                     *(["--hsm-ca-cert", entry.ca_file] if entry.ca_file else []), *mtls_options(entry)]]
+        return "\n    ".join([
+            f"None of the destination's addresses in {self._config} belongs to one of its HSMs, which have the "
+            f"addresses {listing(hsm.address for hsm in cluster.description.hsms if hsm.address)}. If you connect "
+            "through a tunnel, check the tunnel. Otherwise, replace the destination's entry in that file with these "
+            "commands, which keep its certificates but discard its other settings:",
+            *(self._options.command_prefix + shell_command(command) for command in commands)])
+
+    def _network_advice(self) -> str:
         group = self._destination.description.security_group
         instance = f"--region {self._source.region} --instance-id INSTANCE_ID"
         # --groups replaces the instance's security groups, so the command must also list the current ones.
@@ -194,13 +223,13 @@ class ClientSetup:
         deadline = time.monotonic() + self._options.approval_timeout
         problem = self.connection_problem()
         if problem:
-            self._report.say(f"cloudhsm-cli can't reach {self._destination.title}. {problem} {self.network_advice()}\n"
-                             f"The runbook will keep trying to connect for up to {self._options.approval_timeout} "
-                             "seconds.")
+            self._report.say(f"cloudhsm-cli can't reach {self._destination.title}. {problem} "
+                             f"{self.connection_advice()}\nThe runbook will keep trying to connect for up to "
+                             f"{self._options.approval_timeout} seconds.")
         while problem:
             sleep(2)
             problem = self.connection_problem()
             if problem and time.monotonic() >= deadline:
                 cost = self._options.if_real(" AWS charges for that cluster's HSMs in the meantime.")
-                raise Fatal(f"cloudhsm-cli still can't reach {self._destination.title}. {problem}{cost} Allow the "
-                            "connection as described above, and run the same command again.")
+                raise Fatal(f"cloudhsm-cli still can't reach {self._destination.title}. {problem}{cost} Follow the "
+                            "instructions above, and run the same command again.")

@@ -1,8 +1,9 @@
 """What a run may change: the resources that it may touch, and the items that aren't finished yet.
 
 A resource is a cluster, an HSM, a KMS key, a key, or a user, as a command names it. An item is a unit of the
-migration: "cluster", "kms", "user:NAME", "created-user:NAME", "signing-key:NAME", or "key:REFERENCE". Finished items
-are recorded for all plans in the directory, so a new plan doesn't restore what someone has revoked.
+migration: "cluster", "created-cluster", "kms", "user:NAME", "created-user:NAME", "signing-key:NAME", or
+"key:REFERENCE". Finished items are recorded for all plans in the directory, so a new plan doesn't restore what someone
+has revoked.
 """
 
 from __future__ import annotations
@@ -19,6 +20,7 @@ from .report import Report
 from .state import Progress, digest
 
 CLUSTER = "cluster"  # The new cluster with its HSMs, or the change of the HSM type.
+CREATED_CLUSTER = "created-cluster"  # The creation alone. It lets a later plan's run name an unfinished cluster.
 KMS = "kms"  # The creation of the first KMS key. It shows that a Region was used, even if no key is finished there.
 UNKNOWN = "-"
 RESOURCE_OPTIONS = ("--cluster-id", "--source-cluster-id", "--destination-cluster-id", "--hsm-id", "--key-id",

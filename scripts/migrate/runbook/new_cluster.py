@@ -20,7 +20,7 @@ from .files import read_possibly_truncated, write_durably
 from .gate import Precondition
 from .host import Host
 from .keys import TAG
-from .ledger import CLUSTER, Ledger
+from .ledger import CLUSTER, CREATED_CLUSTER, Ledger
 from .options import Options
 from .plan import Plan
 from .report import Level, Report
@@ -141,6 +141,11 @@ class NewCluster:
         if own:
             self._cluster.id, self._cluster.description = own[0].id, own[0]
             self._ledger.claim(own[0].id)
+            self._record_creation()
+
+    def _record_creation(self) -> None:
+        if not self._ledger.was_finished(CREATED_CLUSTER):
+            self._ledger.finish(CREATED_CLUSTER)
 
     def _has_no_rival(self) -> Precondition:
         def holds() -> bool:
@@ -225,6 +230,7 @@ class NewCluster:
         except Failure as failure:
             raise Fatal(f"Can't create the cluster. {failure} If AWS created the cluster despite this error, the next "
                         "run will find the cluster by its tag.") from None
+        self._record_creation()
         self._cluster.is_assumed = self._options.dry_run
         if not self._options.dry_run:
             self._report.say(f"Created {self._cluster.id} in {planned.region}.")

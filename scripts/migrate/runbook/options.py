@@ -143,7 +143,7 @@ class Options:
 
     @property
     def command_prefix(self) -> str:
-        """Begins a printed aws command. A twin has the real cluster's ID, so a rehearsal's must not reach AWS."""
+        """Begins a printed command. A twin has the real cluster's ID, so a rehearsal's must not reach AWS."""
         return "localhsm run -- " if self.mode == "rehearsal" else ""
 
     def if_real(self, text: str) -> str:

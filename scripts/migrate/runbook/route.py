@@ -298,6 +298,24 @@ class BaseRoute(abc.ABC):
         if self.report.log_path:  # The next run replaces the results file, and the next plan replaces plan.json.
             self.report.log_path.with_suffix(".json").write_bytes(self._plan_text)
             self.results.copies.append(self.report.log_path.with_suffix(".csv"))
+        for destination in self.ledger.other_destinations():  # The summary names them even if this run ends early.
+            self._report_other_destination(destination)
+
+    def _report_other_destination(self, destination: str) -> None:
+        """Compares only the records with the plan, because the terms don't cover a login to another destination."""
+        self.report.note("Earlier runs in this directory used these other destinations, which this run didn't "
+                         "examine. If they still exist, they can contain copies of the source's keys.", destination)
+        copies = recorded_copies(self.progress, self.options.mode, destination)  # Includes the unverified copies.
+        for reference, copy in self.ledger.finished_copies(destination).items():
+            copies.setdefault(reference, [copy])
+        for reference in sorted(copies):
+            planned = self.plan.keys.get(reference)
+            if not planned or not planned.is_migrated:
+                self.report.note("The current plan doesn't migrate these keys, but earlier runs recorded copies at "
+                                 "other destinations. Restricting or deleting an original doesn't change its copy, so "
+                                 "check whether you still want each copy.",
+                                 f"{planned.key if planned else reference}: {listing(copies[reference])} in "
+                                 f"{destination}")
 
     def for_each_owner(self, methods: Collection[str], migrate_keys: Callable[[str, Sequence[Row]], None]) -> None:
         """Calls migrate_keys with each owner's pending keys. If it fails, so do the keys that are still pending."""
@@ -342,8 +360,6 @@ class BaseRoute(abc.ABC):
         self.check_final_state()
         if self.plan.kind != "kms":
             self._check_usability()
-        for destination in self.ledger.other_destinations():
-            self._report_other_destination(destination)
         for reference, drift in self.source_check.drift.items():
             row = self.results.rows.get(reference)
             if row and row.result == MIGRATED and not self.tolerates_drift(row):
@@ -372,22 +388,6 @@ class BaseRoute(abc.ABC):
         check_services(destination, self.report)
         check_keys(destination, self.final_keys(destination) or {}, carried if self.keeps_references else [],
                    self.plan, self.results, self.report)
-
-    def _report_other_destination(self, destination: str) -> None:
-        """Compares only the records with the plan, because the terms don't cover a login to another destination."""
-        self.report.note("Earlier runs in this directory used these other destinations, which this run didn't "
-                         "examine.", destination)
-        copies = recorded_copies(self.progress, self.options.mode, destination)  # Includes the unverified copies.
-        for reference, copy in self.ledger.finished_copies(destination).items():
-            copies.setdefault(reference, [copy])
-        for reference in sorted(copies):
-            planned = self.plan.keys.get(reference)
-            if not planned or not planned.is_migrated:
-                self.report.note("The current plan doesn't migrate these keys, but earlier runs recorded copies at "
-                                 "other destinations. Restricting or deleting an original doesn't change its copy, so "
-                                 "check whether you still want each copy.",
-                                 f"{planned.key if planned else reference}: {listing(copies[reference])} in "
-                                 f"{destination}")
 
     def count_keys(self) -> KeyCounts:
         source_keys = self.final_keys(self.source)

@@ -19,7 +19,7 @@ For keys that the clone doesn't accept as replicas:
 - Unwraps the keys on the clone, has each private key sign a test message, and sets the attributes 'trusted',
   'destroyable', and 'modifiable' on the copies (transfer.py).
 
-It doesn't change or delete any existing user, key, or HSM of the source.
+It doesn't change or delete any existing user, key, or HSM of the source, except for what --adopt names.
 """
 
 from __future__ import annotations
@@ -29,6 +29,7 @@ import contextlib
 from .backup import BACKUP_COMMANDS, Backups
 from .between_clusters import TRANSFER_METHODS, ClusterRoute
 from .cluster import Cluster
+from .cluster_checks import TEMPORARY_HSM_IN_PLAN
 from .copying import CopyingSourceCheck
 from .errors import Failure
 from .files import read_possibly_truncated, write_durably
@@ -100,7 +101,8 @@ class Route(ClusterRoute):
 
     def leftovers(self) -> list[str]:
         cost = self.options.if_real(" (billed hourly)")
-        return super().leftovers() + [f"temporary HSM {hsm_id} in the source{cost}" for hsm_id in self.hsms_to_delete()]
+        return super().leftovers() + [f"temporary HSM {hsm_id} in the source{cost}. {TEMPORARY_HSM_IN_PLAN}"
+                                      for hsm_id in self.hsms_to_delete()]
 
     def hsms_to_delete(self) -> list[str]:
         return self.backups.find_extra_hsms()

@@ -2,14 +2,17 @@
 """Tests the runbook when something happens a second time: another plan, operator, approval request, or login."""
 
 import concurrent.futures
+import json
 import random
 import re
 import shlex
+import shutil
 import sys
 import time
 
 import lab
 import lists
+import recipes
 from lab import PASSWORD
 from runbook_case import REGION, ROOT, SOURCE, Inventory, RunbookTest, login
 from terminal import Terminal
@@ -75,6 +78,61 @@ class CloneTest(Case):
         self.run_printed_deletion(output)
         self.assertEqual([hsm["HsmId"] for hsm in self.hsms(SOURCE)], [lists.hsm(each)["HsmId"] for each in (0, 1)])
 
+    def test_a_plan_for_an_existing_clone_deletes_only_an_adopted_hsm(self):
+        self.make_plan("--to", "cluster")
+        self.kill_before("delete-hsm")
+        extra, = {hsm["HsmId"] for hsm in self.hsms(SOURCE)} - {lists.hsm(each)["HsmId"] for each in (0, 1)}
+        self.estate.lab_command("set", "quota-hsms", "--number", "9")
+        self.make_plan("--destination-cluster-id", self.add_cluster("--clone-of", SOURCE))
+        self.assertEqual(self.plan["source"]["hsms"], 2)
+        self.assertIn("write any new plan to this directory", self.migrate("--preflight").stdout)
+        self.assertIn(f"delete-hsm --cluster-id {SOURCE} --hsm-id {extra}", self.migrate().stdout)
+        self.assertEqual((self.count_calls("delete-hsm"), len(self.hsms(SOURCE))), (0, 3))
+        self.migrate("--adopt", extra)
+        self.assertMigrated()
+
+    def test_a_plan_in_a_copy_of_the_directory_does_not_count_the_temporary_hsm(self):
+        self.make_plan("--to", "cluster")
+        stopped = self.migrate(status=130, env={"HOOK_PATTERN": "create-hsm", "AFTER": 'kill "$RUNBOOK"'})
+        self.assertRegex(stopped.stdout, "may still have the temporary HSM.*an up-to-date copy")
+        copy = shutil.copytree(self.book, self.estate.path("copy"))
+        plan = self.estate.lab_command("plan", "--source-cluster-id", SOURCE, "--to", "cluster", "--runbook", copy).data
+        self.assertEqual((len(self.hsms(SOURCE)), plan["destination"]["hsms"]), (3, 2))
+
+    def test_a_new_plan_names_an_unfinished_cluster_without_examining_it(self):
+        self.make_plan("--to", "cluster", "--region", "us-west-2")
+        interrupt = {"HOOK_PATTERN": "create-cluster", "AFTER": 'kill "$RUNBOOK"'}
+        self.migrate(status=130, env=interrupt)
+        first, = self.aws("cloudhsmv2", "describe-clusters", region="us-west-2")["Clusters"]
+        self.make_plan("--to", "cluster", "--region", "us-east-2")
+        for status, env in (130, interrupt), (0, {}):
+            result = self.migrate(status=status, env=env)
+            self.assertRegex(result.stdout, f"other destinations.*\n +{first['ClusterId']}\n(?! )")
+            self.assertEqual(self.count_calls("us-west-2"), 0)
+        self.assertIn(f"another destination ({first['ClusterId']})", json.dumps(self.verify(result)))
+
+    def test_the_printed_commands_replace_the_addresses_of_deleted_hsms(self):
+        self.estate.shell(recipes.CERTIFICATES)
+        self.estate.ask("cluster", "mtls", "register-trust-anchor", "--path", "root.crt", as_user=login("admin"))
+        self.estate.run("configure-cli", "--client-cert-hsm-tls-file", "ssl-client.pem", "--client-key-hsm-tls-file",
+                        "ssl-client.key", check=True)
+        self.make_plan("--to", "cluster")
+        self.migrate()
+        clone = self.new_cluster()
+        for hsm in self.hsms(clone):
+            self.aws("cloudhsmv2", "create-hsm", "--cluster-id", clone, "--availability-zone", hsm["AvailabilityZone"],
+                     "--ip-address", re.sub(r"\d+$", "200", hsm["EniIp"]))
+            self.aws("cloudhsmv2", "delete-hsm", "--cluster-id", clone, "--hsm-id", hsm["HsmId"])
+        before = self.estate.config()
+        output = self.migrate("--approval-timeout", "0", status=1).stdout
+        self.assertEqual(self.estate.config(), before)
+        for command in re.findall("localhsm run -- .*configure-cli .*", output):
+            self.estate.shell(command)
+        self.migrate("--approval-timeout", "0")
+        old, new = ({**config["clusters"][1]["cluster"], "servers": []} for config in (before, self.estate.config()))
+        self.assertEqual(new, old)
+        self.assertIn("client_key_hsm_tls_path", new)
+
     def test_the_terms_name_the_backup_and_the_subnets_of_the_existing_clone(self):
         def terms(result):
             return re.findall(r"(?m)^. ((?:HSMs|Backup)  .*)", result.stdout)
@@ -100,6 +158,18 @@ class CloneTest(Case):
         self.run_printed_deletion(stopped)
         self.migrate()
         self.assertEqual(len({hsm["AvailabilityZone"] for hsm in self.hsms(self.new_cluster())}), 2)
+
+
+class NewClusterTest(Case):
+    def test_an_approved_run_resumes_while_the_cluster_is_being_created(self):
+        self.make_plan(*NEW_CLUSTER)
+        approval = "--approve", re.search(r"pass --approve (\w+)", self.migrate("--preflight").stdout)[1]
+        self.estate.lab_command("set", "lag", "realistic")
+        stopped = self.migrate(*approval, status=130,
+                               env={"HOOK_PATTERN": "create-cluster", "AFTER": 'kill "$RUNBOOK"'})
+        self.assertIn("is CREATE_IN_PROGRESS", stopped.stdout)
+        self.migrate(*approval)
+        self.assertMigrated()
 
 
 class FirstAdminTest(Case):
