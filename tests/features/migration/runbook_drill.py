@@ -23,9 +23,10 @@ IS_FULL_SIZE = bool(os.environ.get("LOCALHSM_TEST_FULL_SIZE"))
 IS_WHOLE = IS_FULL_SIZE or "--whole" in sys.argv
 whole = unittest.skipUnless(IS_WHOLE, "it needs --whole")
 RUNBOOK = "bash", "the user's runbook/migrate.sh", "--rehearsal", "--credentials", "people"
-# Maps the name prefix of each trial that is allowed to get stuck to the advice that the runbook must then print.
+# Maps the name prefix of each trial that is allowed to get stuck to the advice that the runbook must then print. The
+# drill waits six hours before a rerun, but the runbook recognizes its temporary HSM by its address for only one hour.
 ADVICE = {"key-delete:": '"disable_key_availability_check": true', "guess:TRUSTED_RSA": "to a clone instead",
-          "login:": "To try the same password again, delete"}
+          "login:": "To try the same password again, delete", "CreateHsm:1:killed": "pass --adopt hsm-"}
 
 
 class DrillTest(RunbookTest):
@@ -52,11 +53,21 @@ class DrillTest(RunbookTest):
             with self.subTest(trial=name):
                 report = json.dumps(trial, indent=1)
                 self.assertEqual([run for run in trial["runs"] if run["timed-out"]], [], report)
-                if trial["verdict"] not in ("same", "recovered"):
+                if trial["verdict"] == "silent":
+                    self.assertReportsSecondBackupCopy(trial, report)
+                elif trial["verdict"] not in ("same", "recovered"):
                     advice = [text for start, text in ADVICE.items() if name.startswith(start)]
                     self.assertEqual((trial["verdict"], len(advice)), ("stuck", 1), report)
                     self.assertIn(advice[0], trial["runs"][-1]["output"])
         return trials
+
+    def assertReportsSecondBackupCopy(self, trial, report):
+        """The runbook reuses a backup for only four hours, so a rerun can copy a new one. It must name both copies."""
+        self.assertEqual([(each["subject"], each["detail"]) for each in trial["differences"]],
+                         [(f"the new backup in Region us-west-2 (copied from a backup of {SOURCE})",
+                           "exists twice instead of once")], report)
+        summary = trial["runs"][-1]["output"].partition("Migration complete.")[2]
+        self.assertRegex(summary, r"backups were copied to us-west-2.*\n +(backup-\w+)\n +(?!\1)backup-\w+\n(?! )")
 
     def drill_chosen(self, *chosen, command=RUNBOOK):
         """Runs a drill that includes the 'chosen' trials, and asserts that their injected failures occurred."""
@@ -83,7 +94,7 @@ class DrillTest(RunbookTest):
     def test_to_a_new_clone(self):
         self.make_source()
         self.make_plan("--to", "cluster", "--region", "us-west-2")
-        self.drill_chosen("CreateHsm:1:lost-answer")
+        self.drill_chosen("CreateHsm:1:lost-answer", "CreateHsm:1:killed", "CopyBackupToRegion:1:lost-answer")
 
     @lab.exhaustive
     @whole
