@@ -4,13 +4,16 @@
 It also checks that the numeric values that are stored in estates haven't changed.
 """
 
+import importlib
 import json
 import pathlib
 import re
+import sys
 import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 JAVA = "libraries/java/src/**/"
+KEY_TABLE = "include/localhsm/key-table.h"
 
 
 def find(pattern, files):
@@ -19,7 +22,7 @@ def find(pattern, files):
 
 def rows(prefix):
     """Returns a dict from constant to name for the key-table.h entries with 'prefix', ordered by stored value."""
-    found = find(rf'^\tX\(({prefix}\w+), +(\d*),? *"(.*?)"', "include/localhsm/key-table.h")
+    found = find(rf'^\tX\(({prefix}\w+), +(\d*),? *"(.*?)"', KEY_TABLE)
     return {constant: name for constant, _, name in sorted(found, key=lambda row: int(row[1] or 0))}
 
 
@@ -85,6 +88,50 @@ class KeyRowsTest(unittest.TestCase):
         constants = find(r"\b(?:KEY|CURVE)_\w+", "src/**/kms/spec.c")
         self.assert_covers(TYPES, constants, absent="des3 dsa")
         self.assert_covers(CURVES, constants, absent="secp224r1")
+
+
+class RunbookListsTest(unittest.TestCase):
+    """The runbook silently ignores an attribute that its lists lack, even when it copies a real key."""
+
+    @classmethod
+    def setUpClass(cls):
+        sys.dont_write_bytecode = True
+        sys.path.insert(0, str(ROOT / "scripts" / "migrate"))
+        cls.der, cls.keys, cls.transfer = (importlib.import_module(f"runbook.{name}")
+                                           for name in ("der", "keys", "transfer"))
+
+    def attributes_in(self, definition, file):
+        """Returns the names of the attributes in a C definition, which ends with a semicolon or at the next macro."""
+        text, = find(rf"{definition}([^;#]*)", file)
+        return [ATTRIBUTES[constant] for constant in re.findall(r"\bATTR_\w+", text)]
+
+    def test_boolean_attributes(self):
+        flags = find(r'"([\w-]+)", +BOOL,', KEY_TABLE)
+        # The runbook sees and creates only token keys.
+        self.assertCountEqual([*self.keys.FLAGS, *self.keys.ORIGIN_FLAGS, "token"], flags)
+        self.assertCountEqual(self.keys.ORIGIN_FLAGS, self.attributes_in("#define ORIGIN_FACTS", "include/lab/key.h"))
+
+    def test_defaults(self):
+        # The table doesn't mark 'sensitive', because it is false for a public key.
+        defaults = find(r'"([\w-]+)", +BOOL,.*TRUE_BY_DEFAULT', KEY_TABLE)
+        self.assertCountEqual(self.transfer.TRUE_BY_DEFAULT, [*defaults, "sensitive"])
+
+    def test_comparison_with_a_copy(self):
+        record = "src/lab/key/record.c"
+        self.assertEqual(self.keys.STRICTER_VALUES, {**dict.fromkeys(self.attributes_in("if_true =", record), True),
+                                                     **dict.fromkeys(self.attributes_in("if_false =", record), False)})
+        self.assertCountEqual(self.keys.PAIR_FLAGS, self.attributes_in("pair_facts =", record))
+
+    def test_curves(self):
+        lengths, identifiers = {}, {}
+        row = r'^\tX\(CURVE_\w+, +"(\w+)", +(?:NULL|"(\w+)"), +\d+, +(\d+), +\d+, "(.*?)"'
+        for name, alias, size, der in find(row, KEY_TABLE):
+            # An uncompressed point has a prefix byte and two coordinates. An Ed25519 point has one coordinate.
+            lengths[alias or name] = int(size) if name == "ed25519" else 1 + 2 * int(size)
+            identifiers[alias or name] = "".join(der.split("\\x")[3:])  # The runbook omits the tag and the length.
+        self.assertEqual(len(lengths), len(CURVES))
+        self.assertEqual(self.keys.POINT_LENGTHS, lengths)
+        self.assertEqual({**self.der.CURVE_IDENTIFIERS, "ed25519": self.der.ED25519}, identifiers)
 
 
 if __name__ == "__main__":

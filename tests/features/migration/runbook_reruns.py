@@ -172,6 +172,17 @@ class NewClusterTest(Case):
         self.assertMigrated()
 
 
+class PlanHistoryTest(Case):
+    def test_plan_recognizes_a_change_and_a_completion_in_the_logs(self):
+        """'localhsm plan' searches the logs for phrases, so rewording them would turn off its guard."""
+        self.make_plan("--to", "kms", *ONE_KEY)
+        self.migrate(status=130, env={"HOOK_PATTERN": "create-key", "AFTER": 'kill "$RUNBOOK"'})
+        refused = self.estate.run("localhsm", "plan", *NEW_CLUSTER, "--runbook", str(self.book))
+        self.assertIn("unfinished migration from 'kms' to 'cluster'", refused.stdout)
+        self.migrate()
+        self.make_plan(*NEW_CLUSTER)
+
+
 class FirstAdminTest(Case):
     def setUp(self):
         super().setUp()
