@@ -31,9 +31,7 @@ sources = files(
   'output.c',
   'parity.c',
   'plan.c',
-  'plan-history.c',
   'plan-lists.c',
-  'plan-runbook.c',
   'removal.c',
   'report.c',
   'run.c',
@@ -75,8 +73,6 @@ sources = files(
   'set/show.c',
   'set/word.c',
 )
-sources += runbook_table
-sources += embed.process(root / 'scripts/collect', extra_args: 'collect_sh')
 sources += embed.process(root / 'scripts/probe', extra_args: 'probe_sh')
 sources += embed.process('parity.sh', extra_args: 'parity_sh')
 # The translate command uses the parsers of the Client SDK 3 tools.

@@ -14,10 +14,10 @@
 #include "commands/localhsm/cluster-choice.h"
 #include "commands/localhsm/inventory-option.h"
 #include "commands/localhsm/output.h"
-#include "commands/localhsm/plan-history.h"
 #include "commands/localhsm/plan-lists.h"
-#include "commands/localhsm/plan-runbook.h"
 #include "lab/inventory-reader.h"
+#include "lab/plan-history.h"
+#include "lab/plan-runbook.h"
 #include "localhsm/config.h"
 #include "localhsm/snapshot.h"
 

@@ -71,7 +71,7 @@ def make_table() -> bytes:
         for path, text in route_files(route).items():
             array = arrays.setdefault(text, f"text_{len(arrays)}")
             rows.append(f'\t{{"{route}", "{path}", {array}, sizeof({array})}},')
-    lines = ['#include "commands/localhsm/plan-runbook.h"']
+    lines = ['#include "lab/plan-runbook.h"']
     for text, array in arrays.items():
         lines.append(f"static const unsigned char {array}[] = {{")
         lines += [",".join(map(str, line)) + "," for line in text.splitlines(keepends=True)]

@@ -1,9 +1,11 @@
-# The planner chooses a migration method for each key and user, and describes the consequences.
+# The planner chooses a migration method for each key and user, describes the consequences, and writes the runbook.
 
 sources = files(
   'endpoint.c',
+  'history.c',
   'names.c',
   'plan.c',
+  'runbook.c',
   'side.c',
   'summary.c',
   'users.c',
@@ -33,4 +35,6 @@ sources = files(
   'verdict/registrations.c',
   'verdict/verdict.c',
 )
+sources += runbook_table
+sources += embed.process(root / 'scripts/collect', extra_args: 'collect_sh')
 plan = static_library('plan', sources, kwargs: layer)

@@ -2,12 +2,12 @@
  * Writes the files for a migration: the plan (plan.json), the runbook (migrate.sh) with its Python
  * modules, and the 'collect' script, which lists a cluster's users and keys.
  */
-#include "commands/localhsm/plan-runbook.h"
+#include "lab/plan-runbook.h"
 
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/files.h"
-#include "commands/localhsm/plan-history.h"
+#include "lab/plan-history.h"
 #include "lab/plan.h"
 
 #include <dirent.h>

@@ -1,13 +1,13 @@
 /* Reads the logs and records of earlier runs, and saves the plan that they used. */
-#include "commands/localhsm/plan-history.h"
+#include "lab/plan-history.h"
 
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/files.h"
 #include "base/text.h"
 #include "base/time.h"
-#include "commands/localhsm/plan-runbook.h"
 #include "json/json.h"
+#include "lab/plan-runbook.h"
 #include "lab/plan.h"
 #include "localhsm/api.h"
 #include "localhsm/logs.h"

@@ -1,6 +1,6 @@
 /* Writes the runbook and its supporting files for 'plan --runbook'. */
-#ifndef LOCALHSM_COMMANDS_LOCALHSM_PLAN_RUNBOOK_H
-#define LOCALHSM_COMMANDS_LOCALHSM_PLAN_RUNBOOK_H
+#ifndef LOCALHSM_LAB_PLAN_RUNBOOK_H
+#define LOCALHSM_LAB_PLAN_RUNBOOK_H
 
 #include "base/attributes.h"
 

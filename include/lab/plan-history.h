@@ -3,8 +3,8 @@
  * changes for the user's. Also backs up the existing plan (plan.json), which may be the only record
  * of the keys and users that the source cluster had before the migration.
  */
-#ifndef LOCALHSM_COMMANDS_LOCALHSM_PLAN_HISTORY_H
-#define LOCALHSM_COMMANDS_LOCALHSM_PLAN_HISTORY_H
+#ifndef LOCALHSM_LAB_PLAN_HISTORY_H
+#define LOCALHSM_LAB_PLAN_HISTORY_H
 
 #include "base/attributes.h"
 
