@@ -6,11 +6,12 @@
 #include <string.h>
 
 /*
- * Returns true if a spreadsheet would evaluate the text as a formula. A leading apostrophe prevents
- * the evaluation.
+ * Returns true if a spreadsheet might evaluate the text as a formula, possibly after it has trimmed
+ * leading spaces. A leading apostrophe prevents the evaluation.
  */
 static bool is_formula(const char *text)
 {
+	text += strspn(text, " ");
 	return *text != '\0' && strchr("=+-@\t\r", *text);
 }
 

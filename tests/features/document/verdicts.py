@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Tests that each tool reports the same result in its exit status, its JSON output, and its JUnit XML output."""
 
+import csv
 import json
 import os
 import re
@@ -160,6 +161,15 @@ class VerdictTest(LabTest):
                     printed = estate.run("localhsm", *words, "--output", formats[extension]).stdout
                     self.assertEqual(undated(estate.read(f"a.{extension}").decode()).splitlines(),
                                      undated(printed).splitlines())
+
+    def test_formula_after_spaces_gets_an_apostrophe_in_csv(self):
+        estate = self.lab.estate("hsm2m")
+        cells = {" =1+1": "' =1+1", "  @a": "'  @a", "\tb": "'\tb", " plain": " plain", "a =1": "a =1"}
+        for label in cells:
+            estate.ask("key", "generate-symmetric", "aes", "--label", label, "--key-length-bytes", "16", as_user=ALICE)
+        for words in ("check",), ("plan", "--to", "kms"):
+            rows = csv.DictReader(estate.run("localhsm", *words, "--output", "csv").stdout.splitlines())
+            self.assertEqual({row["label"] for row in rows} - {""}, set(cells.values()), words)
 
     def test_a_file_that_cannot_be_saved(self):
         estate = self.lab.estate("hsm2m")
