@@ -166,6 +166,31 @@ class PageTest(lab.LabTest):
                     !getComputedStyle(cell, '::before').content.includes(
                         cell.closest('table').rows[0].cells[cell.cellIndex].textContent)).length"""), 0)
 
+    def test_a_long_label_and_owner_fit_the_tables_of_users_and_keys(self):
+        owner = "w" * 31
+        self.estate.make_users(owner)
+        self.estate.session(f"login --username {owner} --role crypto-user --password {lab.PASSWORD}",
+                            f"key generate-symmetric aes --label {'W' * 126} --key-length-bytes 16", check=True)
+        self.open()
+        self.assertIn(owner, self.browser.text("#keys"))
+        for width in 1280, 800, 390:
+            self.browser.emulate(width)
+            self.assertEqual(self.browser.value("[...document.querySelectorAll('#items .table')]"
+                                                ".map(e => e.scrollWidth - e.clientWidth)"), [0, 0], width)
+
+    def test_only_a_verification_is_printed_with_its_collapsed_lists(self):
+        make_keys(self.estate, ["orders"])
+        for command, path in write_documents(self.estate).items():
+            self.browser.open("file://" + path)
+            for media in "print", "screen":
+                self.browser.call("Emulation.setEmulatedMedia", media=media)
+                visible = self.browser.value("[...document.querySelectorAll('details > summary + *')]"
+                                             ".map(e => e.checkVisibility())")
+                if (command, media) == ("verify", "print"):
+                    self.assertEqual(set(visible), {True})
+                else:
+                    self.assertNotIn(True, visible, (command, media))
+
     def test_automatic_refresh_writes_nothing_and_reports_a_stopped_server(self):
         def rows():
             return {table: self.estate.sql(f'SELECT count(*) FROM "{table}"') for table in self.estate.tables()}

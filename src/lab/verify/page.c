@@ -461,6 +461,8 @@ void verify_write_page(
 	has_more = put_findings(&page, verification, false, FINDINGS_MAX) || has_more;
 	put_scope(&page, verification);
 	put_inputs(&page, verification);
+	/* The style sheet expands this section's folds in print, because an auditor needs them. */
+	page_section(&page, "evidence");
 	if (has_more) {
 		page_say(
 		    &page, "All problems, warnings, and notes (%zu)", verification->n_findings);
@@ -473,5 +475,6 @@ void verify_write_page(
 		put_keys(&page, &verification->keys, result);
 	put_unmigrated_keys(&page, &verification->left);
 	put_users(&page, &verification->users);
+	page_end_section(&page);
 	page_end(&page);
 }
