@@ -38,7 +38,11 @@ static void check_users_exist(const struct compare *compare, enum side to,
 	if (!missing)
 		return;
 	error_raisef(refusal, ERR_LAB,
-	    "The key can't be copied until crypto user %s exists on every HSM of the %s cluster",
+	    compare_is_disputed(compare, to, missing)
+		? "User %s is inconsistent across the %s's HSMs. Repair the user before you copy "
+		  "the key"
+		: "The key can't be copied until crypto user %s exists on every HSM of the %s "
+		  "cluster",
 	    missing, to == SIDE_SOURCE ? "source" : "destination");
 	refusal->cause = CAUSE_USER_ABSENT;
 }

@@ -185,6 +185,7 @@ static unsigned count_approvers(const struct compare *compare)
 
 		count += partition_user_approves(&user->row) && user->other_role == ROLE_NONE &&
 			 !user->registration_differs &&
+			 !compare_is_disputed(compare, SIDE_DESTINATION, user->row.name) &&
 			 user->holders == compare->sides[SIDE_DESTINATION].cluster.n_partitions;
 	}
 	return count;

@@ -132,6 +132,7 @@ static const char *explain_dependent(struct pool *pool, const struct dependent_q
 static int remove_approver(struct compare *compare, const struct user_step *step,
     struct inventory_user *user, const char **reason, struct error *err)
 {
+	struct inventory *cluster = &compare->sides[step->changed].cluster;
 	const bool was_deleted = user->spread.is_deleted;
 	struct dependent_quorum quorum;
 	const int rc = user->crypto_user_on ? compare_read_keys(compare, step->changed, err) : 0;
@@ -139,8 +140,12 @@ static int remove_approver(struct compare *compare, const struct user_step *step
 	if (rc != 0)
 		return rc;
 	apply_earlier_commands(compare);
+	/* Every HSM of a twin has every user, but some of the real HSMs might reject these users.
+	 */
+	for (size_t i = 0; i < cluster->n_users; i++)
+		cluster->users[i].spread.is_deleted |= cluster->users[i].is_disputed;
 	user->spread.is_deleted = true;
-	quorum = check_find_dependent_quorum(&compare->sides[step->changed].cluster, user);
+	quorum = check_find_dependent_quorum(cluster, user);
 	*reason = explain_dependent(&compare->found->pool, &quorum);
 	if (*reason)
 		user->spread.is_deleted = was_deleted;

@@ -4,6 +4,7 @@
  */
 #include "base/error.h"
 #include "base/secret.h"
+#include "lab/check.h"
 #include "lab/compare/private.h"
 
 #include <string.h>
@@ -26,14 +27,36 @@ static int open_key(
 }
 
 /*
- * Sets 'refusal' if the key is inconsistent across the source's HSMs. Only the user can decide
- * which version of the key is correct.
+ * Sets 'refusal' if the key is inconsistent across a cluster's HSMs or, for a twin, across the real
+ * cluster's HSMs. Only the user can decide which version of the key is correct.
  */
-static void check_source_consistent(const struct merged_pair *pair, struct error *refusal)
+static void check_consistent(const struct merged_pair *pair, enum side side, struct error *refusal)
 {
-	if (!is_full(pair, SIDE_SOURCE))
+	const struct key_record *key =
+	    pair->compare->by_lists ? compare_record_of(pair, side) : NULL;
+	const char *cluster = side == SIDE_SOURCE ? "source" : "destination";
+
+	if (!is_full(pair, side) || (key && key->is_inconsistent))
 		error_raisef(refusal, ERR_LAB,
-		    "The key is inconsistent across the source's HSMs. Repair the source first");
+		    "The key is inconsistent across the %s's HSMs. Repair the %s first", cluster,
+		    cluster);
+	else if (key && compare_doubt_label(key))
+		error_raisef(refusal, ERR_LAB, "%s", compare_doubt_label(key));
+}
+
+/* Returns true and sets 'refusal' if a KMS key might depend on this key of the destination. */
+static bool reject_kms_key(
+    const struct compare *compare, const struct key_object *key, struct error *refusal)
+{
+	const struct inventory *cluster = &compare->sides[SIDE_DESTINATION].cluster;
+
+	if (!check_may_be_kms_user(cluster, key->view.owner))
+		return false;
+	error_raisef(refusal, ERR_LAB,
+	    "The key belongs to kmsuser, and the destination %s a KMS key store. Changing or "
+	    "deleting the key could make a KMS key unusable",
+	    cluster->n_key_stores > 0 ? "has" : "might have");
+	return true;
 }
 
 bool compare_has_same_material(const struct key_object *a, const struct key_object *b)
@@ -69,7 +92,7 @@ static int check_hsm_deletion(struct compare *compare, const struct key_object *
 	struct key_record record;
 	int rc = 0;
 
-	if (partition_check_deletable(key, refusal) != 0 ||
+	if (reject_kms_key(compare, key, refusal) || partition_check_deletable(key, refusal) != 0 ||
 	    (source && compare_has_same_material(source, key)))
 		return 0;
 	if (compare->by_lists || !compare->is_apart)
@@ -201,7 +224,7 @@ static int report_absence(const struct merged_pair *pair, const char *name,
 	};
 	int rc = 0;
 
-	check_source_consistent(pair, &refusal);
+	check_consistent(pair, SIDE_SOURCE, &refusal);
 	if (!refusal.code && pair->compare->by_material)
 		error_raisef(&refusal, ERR_LAB,
 		    "The key can't be replicated, because the clusters are not clones. To see "
@@ -290,6 +313,8 @@ static int report_coverage(const struct merged_pair *pair, const char *name, enu
 		    "The key can't be replicated, because it is missing from at least one HSM in "
 		    "each cluster");
 	else
+		check_consistent(pair, 1 - side, &refusal);
+	if (!refusal.code)
 		rc = compare_check_replication(pair->compare, side, other, false, &refusal, err);
 	if (refusal.code == ERR_KEY_EXISTS)
 		error_raisef(&refusal, ERR_LAB,
@@ -312,11 +337,9 @@ static void explain_no_replacement(const struct merged_pair *pair, struct key_ex
 	struct error *refusal = &exchange->refusal;
 
 	if (pair->merged[SIDE_SOURCE]->differs)
-		check_source_consistent(pair, refusal);
+		check_consistent(pair, SIDE_SOURCE, refusal);
 	else if (!is_full(pair, SIDE_DESTINATION))
-		error_raisef(refusal, ERR_LAB,
-		    "The key is inconsistent across the destination's HSMs. Repair the "
-		    "destination first");
+		check_consistent(pair, SIDE_DESTINATION, refusal);
 	else if (side->cluster.n_partitions < 2 && !side->takes_one_hsm)
 		error_raise(refusal, ERR_KEY_AVAILABILITY);
 	exchange->is_held = refusal->code != ERR_OK;
@@ -328,37 +351,54 @@ static void explain_no_replacement(const struct merged_pair *pair, struct key_ex
 		    "working replacement");
 }
 
+/* Returns true and sets 'exchange->refusal' if no command may change the destination's key. */
+static bool reject_changes(const struct merged_pair *pair, const struct key_object *source,
+    const struct key_object *destination, struct key_exchange *exchange)
+{
+	const char *deletion = compare_find_key_deletion(pair);
+	struct error *refusal = &exchange->refusal;
+
+	if (reject_kms_key(pair->compare, destination, refusal))
+		return true;
+	if (deletion)
+		error_raisef(refusal, ERR_LAB, "%s", deletion);
+	else if (exchange->doubt.reason || exchange->doubt.is_partial)
+		error_raisef(refusal, ERR_LAB,
+		    "The inventory is missing data about this key, so it isn't safe to change or "
+		    "delete the key");
+	else if (pair->compare->sides[SIDE_DESTINATION].cluster.is_twin &&
+		 (compare_looks_masked(&source->view) || compare_looks_masked(&destination->view)))
+		error_raisef(refusal, ERR_LAB,
+		    "The key's label or ID looks like a placeholder, so it isn't safe to change "
+		    "the "
+		    "real key. If you ran 'collect' with --mask, collect a new inventory without "
+		    "that "
+		    "option, and create the twins again in an empty estate");
+	return refusal->code != ERR_OK;
+}
+
 /*
  * Determines whether the destination's key can be deleted and then replicated again from the
  * source.
  */
 static int check_replacement(const struct merged_pair *pair, const struct key_object *source,
-    struct key_exchange *exchange, struct error *err)
+    const struct key_object *destination, struct key_exchange *exchange, struct error *err)
 {
-	const char *deletion = compare_find_key_deletion(pair);
 	int rc = 0;
 
 	exchange->is_due = pair->merged[SIDE_DESTINATION]->differs;
 	exchange->is_held = exchange->is_due || pair->merged[SIDE_SOURCE]->differs;
 	if (pair->compare->is_apart)
 		return 0;
-	if (deletion) {
+	if (reject_changes(pair, source, destination, exchange)) {
 		exchange->is_held = true;
-		error_raisef(&exchange->refusal, ERR_LAB, "%s", deletion);
-		return 0;
-	}
-	if (exchange->doubt.reason || exchange->doubt.is_partial) {
-		exchange->is_held = true;
-		error_raisef(&exchange->refusal, ERR_LAB,
-		    "The inventory is missing data about this key, so it isn't safe to change or "
-		    "delete the key");
 		return 0;
 	}
 	if (pair->compare->by_material) {
 		explain_no_replacement(pair, exchange);
 		return 0;
 	}
-	check_source_consistent(pair, &exchange->refusal);
+	check_consistent(pair, SIDE_SOURCE, &exchange->refusal);
 	if (!exchange->refusal.code)
 		rc = compare_check_replication(
 		    pair->compare, SIDE_DESTINATION, source, true, &exchange->refusal, err);
@@ -387,7 +427,7 @@ static int compare_both(const struct merged_pair *pair, const char *name,
 		    pair, (const struct key_object *[]){source, destination});
 		compare_report_unknown_key(pair, &exchange.doubt, source->view.label);
 	}
-	rc = check_replacement(pair, source, &exchange, err);
+	rc = check_replacement(pair, source, destination, &exchange, err);
 	if (rc == 0)
 		rc = compare_key_objects(pair->compare,
 		    &side->cluster.partitions[pair->merged[SIDE_DESTINATION]->first], source,

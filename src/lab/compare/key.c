@@ -236,6 +236,11 @@ static int share(struct object_pair *pair, struct key_difference *difference, st
 {
 	int rc;
 
+	if (compare_is_disputed(pair->compare, SIDE_DESTINATION, difference->member)) {
+		difference->reason = "This user is inconsistent across the destination's HSMs. "
+				     "Repair the user before you share the key";
+		return 0;
+	}
 	if (!compare_is_ready(pair->compare, SIDE_DESTINATION, difference->member)) {
 		difference->reason = "Before you can share the key with this user, the user must be a crypto user on every HSM in the destination cluster";
 		difference->is_shared_later = compare_is_ready_later(pair->compare, difference->member) &&

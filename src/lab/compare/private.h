@@ -163,6 +163,13 @@ const char *compare_doubt_fix(const struct compare *compare, enum fix fix);
  * exist. Otherwise, returns an explanation of the problem.
  */
 const char *compare_doubt_user(const struct compare *compare, enum side side, const char *name);
+/* Returns true if the user is inconsistent on the real cluster, which the twin's HSMs don't show.
+ */
+bool compare_is_disputed(const struct compare *compare, enum side side, const char *name);
+/* Returns an explanation if the real key's HSMs might disagree about its label, or else NULL. */
+const char *compare_doubt_label(const struct key_record *key);
+/* Returns true if the key's label, or the ID of an unlabeled key, looks like a placeholder. */
+bool compare_looks_masked(const struct key_view *key);
 
 /*
  * Describes the properties of two matched keys that can't be compared, because they weren't

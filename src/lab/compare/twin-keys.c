@@ -7,6 +7,26 @@
 #include "lab/compare/private.h"
 #include "localhsm/key-difference.h"
 
+#include <fnmatch.h>
+#include <string.h>
+
+/* An inventory doesn't record 'collect --mask', so recognize the forms in its apply_masks(). */
+bool compare_looks_masked(const struct key_view *key)
+{
+	if (key->label[0] != '\0')
+		return fnmatch("label-[0-9][0-9][0-9][0-9][0-9]", key->label, 0) == 0;
+	return key->id_len == 4 && key->id[0] == 0 && key->id[1] == 0;
+}
+
+const char *compare_doubt_label(const struct key_record *key)
+{
+	return key->provenance == PROVENANCE_LISTED && key->label &&
+		       strcmp(key->label, "inconsistent") == 0
+		   ? "The real cluster's HSMs might have different labels for this key, because "
+		     "'key list' shows the label as 'inconsistent'"
+		   : NULL;
+}
+
 /*
  * Returns an explanation if the inventory's data about a real key is contradictory or differs
  * between HSMs. Otherwise, returns NULL.
@@ -20,7 +40,7 @@ static const char *explain_unreliable_key(const struct key_record *key)
 	return key->listed->is_inconsistent
 		   ? "This key is inconsistent across the real cluster's HSMs. The inventory "
 		     "doesn't show what each HSM stores"
-		   : NULL;
+		   : compare_doubt_label(key);
 }
 
 /*

@@ -127,6 +127,13 @@ const char *compare_doubt_user(const struct compare *compare, enum side side, co
 				 : NULL;
 }
 
+bool compare_is_disputed(const struct compare *compare, enum side side, const char *name)
+{
+	const struct inventory_user *user = inventory_user(&compare->sides[side].cluster, name);
+
+	return user && user->is_disputed;
+}
+
 /*
  * Reports that a cluster-wide property is unknown for at least one cluster. Does nothing if both
  * entries of 'is_unknown' are false.

@@ -179,6 +179,7 @@ static bool stands(const struct user_pair *pair, const struct user_step *step, e
 	if (is_made(step, side))
 		return true;
 	return merged && !user_pair_is_missing(pair, side) &&
+	       !compare_is_disputed(pair->compare, side, pair->name) &&
 	       !(step->fix == FIX_USER_DELETE && step->changed == side);
 }
 

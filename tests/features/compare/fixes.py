@@ -8,12 +8,14 @@ make the clones equal. No command may fail, and a difference that can't be fixed
 import contextlib
 import itertools
 import json
+import pathlib
 import re
 
 import lab
 from lab import PASSWORD, LabTest
 from recipes import Registering, make_user_keys
 
+COLLECT = str(pathlib.Path(__file__).resolve().parents[3] / "scripts" / "collect")
 ROUNDS = 4
 OTHER_PASSWORD = "0therPassw0rd!"
 GENERATE = "key generate-symmetric aes --key-length-bytes 16 --label"
@@ -206,6 +208,26 @@ class FixingTest(LabTest):
         self.follow_check("locked-user")
         self.assertEqual([each["kind"] for each in self.compare()["differences"]], ["password"])
 
+    def test_keys_of_a_key_store_are_replicated_but_not_changed(self):
+        self.must(self.source, "admin", self.make("kmsuser"))
+        self.must(self.source, "kmsuser", *(f"{GENERATE} {label}" for label in ("set", "given", "taken", "replaced")))
+        self.run_commands("admin", self.commands())
+        self.must(self.source, "kmsuser", f"{GENERATE} new",
+                  "key share --filter attr.label=given --username carol --role crypto-user")
+        self.must(self.destination, "kmsuser", f"{GENERATE} extra",
+                  "key set-attribute --filter attr.label=set --name sign --value false",
+                  "key share --filter attr.label=taken --username carol --role crypto-user",
+                  "key set-attribute --filter attr.label=replaced --name modifiable --value false")
+        self.assertCountEqual([line.split()[1] for line in self.commands("--delete")],
+                              ["set-attribute", "share", "unshare", "delete", "replicate", "delete"])
+        self.estate.shell(f"""localhsm kms create-custom-key-store --custom-key-store-name store \\
+            --cloud-hsm-cluster-id {self.destination} --key-store-password {PASSWORD} \\
+            --trust-anchor-certificate file://$LOCALHSM_CLIENT/etc/customerCA.crt""")
+        self.assertEqual([line.split()[1] for line in self.commands("--delete")], ["replicate"])
+        found = self.estate.lab_command("compare", self.source, self.destination).data["differences"]
+        self.assertCountEqual([each["label"] for each in found if "has a KMS key store" in each.get("reason", "")],
+                              ["set", "given", "taken", "replaced", "extra"])
+
     def test_one_comparison_gives_every_command_of_a_repair(self):
         """Users and a key must be deleted and replicated, and other keys depend on one of those users."""
         self.register_as(self.source, "leo", "crypto-user", "alice")
@@ -286,6 +308,32 @@ class ClientEntryTest(LabTest):
             [key] = estate.lab_command("compare", "--source-cluster-id", source, "--destination-cluster-id",
                                        destination).data["differences"]
             self.assertEqual("command" in key, takes_one_hsm, key)
+
+
+class MaskedInventoryTest(LabTest):
+    def test_real_label_is_corrected_only_from_an_unmasked_inventory(self):
+        estate = self.lab.estate("hsm2m")
+        estate.ask(*f"{GENERATE} orders".split(), as_user=lab.ALICE)
+        source = estate.clusters["source"]
+        destination = estate.lab_command("up", "--clone-of", source).data["cluster-id"]
+        estate.ask(*"key set-attribute --filter attr.label=orders --name label --value old".split(),
+                   "--cluster-id", destination, as_user=lab.ALICE)
+        estate.write("people", f"admin admin:{PASSWORD}\ncrypto-user alice:{PASSWORD}\n")
+
+        def compare_twins(name, *options):
+            estate.run("sh", COLLECT, "--credentials", "people", "--cluster-id", source, "--cluster-id", destination,
+                       *options, name, timeout=300)
+            twins = lab.Estate(self.lab, name)
+            twins.lab_command("set", "password-cost", "fast")
+            twins.lab_command("twin", estate.path(name), "--password", PASSWORD)
+            difference, = twins.lab_command("compare", source, destination).data["differences"]
+            return difference
+
+        masked = compare_twins("masked", "--mask")
+        self.assertNotIn("command", masked)
+        self.assertIn("collect a new inventory without that option", masked["reason"])
+        estate.ask(*compare_twins("plain")["command"].split(), as_user=lab.ALICE)
+        estate.lab_command("compare", source, destination, "--check")
 
 
 class ReplacedCredentialsTest(LabTest):

@@ -32,8 +32,32 @@ def public(number, label, point):
                                  "encrypt": False, "decrypt": False, "ec-point": "0x" + point})
 
 
+def with_info(key, **info):
+    return {**key, "key-info": {**key["key-info"], **info}}
+
+
+def shared(key, *names, quorum=0):
+    return with_info(key, **{"shared-users": [{"username": name, "key-coverage": "full"} for name in names],
+                             "key-quorum-values": {"manage-key-quorum-value": quorum, "use-key-quorum-value": quorum}})
+
+
+def owned(key, name):
+    return with_info(key, **{"key-owners": [{"username": name, "key-coverage": "full"}]})
+
+
+def approver(name, role="admin"):
+    return {**lists.user(name, role), "quorum": [{"strategy": "token-sign", "status": "enabled"}]}
+
+
 def answer(**data):
     return {"error_code": 0, "data": data}
+
+
+def key_list(keys, name):
+    """Returns the output of 'key list' for a user, who sees only owned and shared keys."""
+    seen = [key for key in keys for user in key["key-info"]["key-owners"] + key["key-info"]["shared-users"]
+            if user["username"] == name]
+    return answer(matched_keys=seen, total_key_count=len(seen))
 
 
 def cluster_files(cluster_id, keys, certificate=None, users=(), **files):
@@ -52,17 +76,17 @@ def cluster_files(cluster_id, keys, certificate=None, users=(), **files):
     files = {
         "cluster": {"Clusters": [cluster]}, "users": answer(users=people), "anchors": answer(trust_anchors=[]),
         "values": answer(user=1, quorum=1, cluster=1), "enforcement": answer(**{"mtls-enforcement-level": "none"}),
-        **{user["username"]: answer(matched_keys=[], total_key_count=0) for user in users},
-        "alice": answer(matched_keys=keys, total_key_count=len(keys)), **files}
+        **{user["username"]: key_list(keys, user["username"]) for user in users},
+        "alice": key_list(keys, "alice"), **files}
     return {f"{cluster_id}/{name}.json": text for name, text in files.items() if text is not None}
 
 
 class TwinTest(LabTest):
     maxDiff = None
 
-    def twin(self, *runs, complete=True):
+    def twin(self, *runs, complete=True, name=""):
         """Runs 'localhsm twin' in a new estate, once for each inventory in 'runs'."""
-        self.estate = lab.Estate(self.lab, self.id().split(".")[-1])
+        self.estate = lab.Estate(self.lab, self.id().split(".")[-1] + name)
         self.estate.lab_command("set", "password-cost", "fast")
         for number, files in enumerate(runs):
             lists.write(self.estate.path(f"lists{number}"), files)
@@ -86,6 +110,15 @@ class Compare(TwinTest):
 
     def reasons(self):
         return "\n".join(each.get("reason", "") for each in self.compared["differences"])
+
+    def commands(self, *words):
+        return [(name, command) for name, _, _, command in self.compare(*words) if command]
+
+    def local_clone(self):
+        self.estate.lab_command("clock", "advance", "--by", "25h")
+        backups = self.estate.lab_command("cloudhsmv2", "describe-backups", "--region", "eu-west-1").answer["Backups"]
+        return self.estate.lab_command("up", "--source-backup-id", backups[0]["BackupId"],
+                                       "--region", "eu-west-1").data["cluster-id"]
 
     def test_moved_keys_are_equal(self):
         blue = [aes(1, "orders"), aes(2, ""), public(3, "verify", "0441" + POINT)]
@@ -198,10 +231,91 @@ class Compare(TwinTest):
 
     def test_twin_and_its_local_clone_have_no_differences(self):
         self.twin(cluster_files(BLUE, [generic(1, "hmac"), aes(2, "less", derive=None)], values=None))
-        self.estate.lab_command("clock", "advance", "--by", "25h")
-        backup = self.estate.lab_command("cloudhsmv2", "describe-backups", "--region", "eu-west-1").answer["Backups"][0]
-        clone = self.estate.lab_command("up", "--source-backup-id", backup["BackupId"], "--region", "eu-west-1").data
-        self.assertEqual(self.compare(*BOTH[:3], clone["cluster-id"]), [])
+        self.assertEqual(self.compare(*BOTH[:3], self.local_clone()), [])
+
+    def test_key_that_looks_masked_is_not_changed(self):
+        pairs = [(aes(1, "label-00001", modifiable=False), aes(1, "label-00002")),
+                 (aes(2, "label-00003"), aes(2, "orders")),
+                 (aes(3, "orders"), aes(3, "label-00004", modifiable=False)),
+                 (aes(4, "", id="0x00000001"), aes(4, "", id="0x00000002")),
+                 (shared(aes(5, "label-00005"), "bob"), aes(5, "label-00005")),
+                 (aes(6, "label-00006"), shared(aes(6, "label-00006"), "bob")),
+                 (aes(7, "labeled", id="0x00000001"), aes(7, "labeled", id="0x00000002")),
+                 (aes(8, "", id="0x01020304"), aes(8, "", id="0x0001")),
+                 (aes(9, "label-0001"), aes(9, "label-00001-old"))]
+        blue, green = zip(*pairs)
+        self.pair([*blue, aes(10, "label-00007")], [*green, aes(11, "label-00008")], certificate="one",
+                  users=[lists.user("bob", "crypto-user")])
+        self.assertEqual(self.commands(), [
+            ("labeled", "key set-attribute"), ("", "key set-attribute"), ("label-0001", "key set-attribute"),
+            ("label-00007", "key replicate"), ("label-00008", "key delete")])
+        self.assertEqual({int(each["name"], 16) for each in self.compared["differences"]
+                          if "--mask" in each.get("reason", "")}, {1, 2, 3, 4, 5, 6})
+
+    def test_masked_key_is_not_changed_on_an_unrelated_cluster(self):
+        self.pair([public(1, "label-00001", POINT)], [public(11, "verify", POINT)])
+        self.assertEqual(self.compare(), [("label-00001", "attribute", "label", "")])
+
+    def test_masked_key_is_changed_only_on_a_local_clone(self):
+        self.twin(cluster_files(BLUE, [aes(1, "label-00001")]))
+        clone = self.local_clone()
+        self.estate.ask(*"key set-attribute --filter attr.label=label-00001 --name label --value new".split(),
+                        "--cluster-id", clone, as_user=ALICE)
+        self.assertEqual(self.commands(BLUE, clone), [("label-00001", "key set-attribute")])
+        self.assertEqual(self.compare(clone, BLUE), [("new", "attribute", "label", "")])
+
+    def test_inconsistent_key_is_not_replicated(self):
+        self.pair([aes(1, "whole"), with_info(aes(2, "partial"), **{"cluster-coverage": "inconsistent"}),
+                   aes(3, "inconsistent"), aes(4, "inconsistent")], [aes(4, "orders")], certificate="one")
+        self.assertEqual(self.commands(), [("whole", "key replicate")])
+        self.assertEqual([each["kind"] for each in self.compared["differences"]].count("key"), 3)
+
+    def test_inconsistent_user_receives_no_key(self):
+        bob, carol = lists.user("bob", "crypto-user"), lists.user("carol", "crypto-user")
+        blue = [shared(aes(1, "for bob"), "bob"), shared(aes(2, "for carol"), "carol"),
+                shared(aes(3, "new for bob"), "bob"), shared(aes(4, "new for carol"), "carol"),
+                owned(aes(5, "bobs"), "bob")]
+        self.twin({**cluster_files(BLUE, blue, "one", [bob, carol]),
+                   **cluster_files(GREEN, [aes(1, "for bob"), aes(2, "for carol")], "one",
+                                   [{**bob, "cluster-coverage": "inconsistent"}, carol])})
+        self.assertEqual(self.commands(), [("for carol", "key share"), ("new for carol", "key replicate")])
+        self.assertEqual(self.reasons().count("inconsistent across the destination's HSMs"), 3)
+
+    def test_inconsistent_admin_is_not_counted_for_a_new_quorum_value(self):
+        """The 'user' value is lowered to 2, and the 'cluster' value is raised to 2."""
+        for coverage, services in ("full", ["user", "cluster"]), ("inconsistent", []):
+            admins = [approver("ann"), {**approver("ben"), "cluster-coverage": coverage}]
+            self.twin({**cluster_files(BLUE, [], "one", admins, values=answer(user=2, quorum=1, cluster=2)),
+                       **cluster_files(GREEN, [], "one", admins, values=answer(user=3, quorum=1, cluster=1))},
+                      name=coverage)
+            self.assertEqual([name for name, _ in self.commands()], services)
+
+    def test_approver_is_not_deleted_if_the_quorum_would_depend_on_an_inconsistent_user(self):
+        values = answer(user=2, quorum=1, cluster=1)
+        for coverage, deleted in ("full", ["cat", "fay"]), ("inconsistent", []):
+            users = [approver("ann"), {**approver("ben"), "cluster-coverage": coverage},
+                     approver("dan", "crypto-user"), {**approver("eve", "crypto-user"), "cluster-coverage": coverage}]
+            spare = [approver("cat"), approver("fay", "crypto-user")]
+            self.twin({**cluster_files(BLUE, [shared(aes(1, "root"), "dan", "eve", quorum=2)], "one", users,
+                                       values=values),
+                       **cluster_files(GREEN, [shared(aes(1, "root"), "dan", "eve", "fay", quorum=2)], "one",
+                                       users + spare, values=values)}, name=coverage)
+            self.assertEqual([name for name, command in self.commands() if command == "user delete"], deleted)
+
+    def test_keys_of_kmsuser_are_changed_only_without_a_key_store(self):
+        def make_twins(name, stores):
+            sides = {BLUE: [aes(1, "both"), aes(2, "new")], GREEN: [aes(1, "both", sign=True), aes(3, "extra")]}
+            blue, green = (cluster_files(cluster_id, [owned(key, "kmsuser") for key in keys], "one",
+                                         [lists.user("kmsuser", "crypto-user")], stores=stores)
+                           for cluster_id, keys in sides.items())
+            self.twin({**blue, **green}, name=name)
+
+        make_twins("unknown", None)
+        self.assertEqual(self.commands(), [("new", "key replicate")])
+        self.assertEqual(self.reasons().count("might have a KMS key store"), 2)
+        make_twins("without", {"CustomKeyStores": []})
+        self.assertEqual(self.commands(),
+                         [("both", "key set-attribute"), ("new", "key replicate"), ("extra", "key delete")])
 
 
 class Report(TwinTest):
