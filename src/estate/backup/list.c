@@ -3,7 +3,6 @@
 
 #include "base/error.h"
 #include "base/text.h"
-#include "estate/backup/retention.h"
 #include "localhsm/resource.h"
 
 #include <stdlib.h>
@@ -34,15 +33,6 @@ static bool is_wanted(const struct describe_backups_request *request, const stru
 		    request->n_never_expires) ||
 		   passes(row->never_expires ? "True" : "False", request->never_expires,
 		       request->n_never_expires));
-}
-
-/*
- * A search by neverExpires omits a backup that has already expired, unless the search also names
- * the backup's state or ID. This is the guess EXPIRED_BACKUP_FILTER.
- */
-static bool omits_expired(const struct describe_backups_request *request)
-{
-	return request->n_never_expires > 0 && request->n_states == 0 && request->n_backup_ids == 0;
 }
 
 int estate_view_backup(struct estate *estate, const struct backup_row *row,
@@ -104,16 +94,11 @@ static int fill_page(struct estate *estate, const struct describe_backups_reques
 	for (size_t i = 0; i < n_rows && rc == 0; i++) {
 		const struct backup_row *row = &rows[i];
 		struct backup_view *view = &page->views[page->count];
-		bool is_omitted = false;
 
 		if (strcmp(row->region, estate->region) != 0 ||
 		    !page_mark_passed(
 			&page->begin, row->created, row->backup_id, request->sort_ascending) ||
 		    !is_wanted(request, row))
-			continue;
-		if (omits_expired(request))
-			rc = backup_read_expired(estate->store, row->backup_id, &is_omitted, err);
-		if (rc != 0 || is_omitted)
 			continue;
 		if (page->count == page->limit)
 			return page_mark_write(

@@ -235,24 +235,19 @@ static size_t count_matches(const struct describe_backups_request *request)
 	return count;
 }
 
-START_TEST(a_search_by_never_expires_finds_expired_backups_only_by_their_state)
+START_TEST(a_search_by_never_expires_finds_backups_in_any_state)
 {
 	static const char *const no[] = {"false"}, *const pending[] = {"PENDING_DELETION"};
 	struct describe_backups_request request = {.never_expires = no, .n_never_expires = 1};
 	const struct hsm_view hsm = make_cluster();
-	char id[RESOURCE_ID_MAX + 1];
-	struct backup_view view;
 
 	set_retention(hsm.cluster_id, "7");
 	machine.now += 30 * DAY;
-	/* A backup that the user deleted hasn't expired, so the search still finds it. */
-	list_backups(hsm.cluster_id, id);
-	succeed(estate_delete_backup(estate, id, &view, &err));
-	backup_view_done(&view);
-	ck_assert_uint_eq(count_matches(&request), 7);
+	/* Seven backups are ready, and seven have expired and are pending deletion. */
+	ck_assert_uint_eq(count_matches(&request), 14);
 	request.states = pending;
 	request.n_states = 1;
-	ck_assert_uint_eq(count_matches(&request), 8);
+	ck_assert_uint_eq(count_matches(&request), 7);
 }
 END_TEST
 
@@ -394,7 +389,7 @@ int main(void)
 	tcase_add_test(tests, the_last_backup_stays_and_so_does_one_that_never_expires);
 	tcase_add_test(tests, a_deleted_backup_can_be_restored_for_a_week);
 	tcase_add_test(tests, an_expired_backup_can_be_restored_for_a_week);
-	tcase_add_test(tests, a_search_by_never_expires_finds_expired_backups_only_by_their_state);
+	tcase_add_test(tests, a_search_by_never_expires_finds_backups_in_any_state);
 	tcase_add_test(tests, a_backup_goes_to_another_region_and_a_clone_comes_of_it);
 	tcase_add_test(tests, backups_take_their_time_where_there_is_lag);
 	tcase_add_test(tests, a_clock_that_is_set_back_keeps_no_backup_longer);
