@@ -134,6 +134,23 @@ class CryptoTest(EndpointTest):
             self.refused("ValidationException", f"Algorithm {name} and key spec RSA_2048 cannot encrypt data larger "
                          f"than {most} bytes.", self.kms.encrypt, Plaintext=bytes(most + 1), **both)
 
+    def test_decryption_in_another_region(self):
+        def ciphertext(kms, arn):
+            return kms.encrypt(KeyId=arn, Plaintext=b"text")["CiphertextBlob"]
+
+        west = self.client("kms", "us-west-2")
+        western = west.create_key()["KeyMetadata"]["Arn"]
+        (key, single), (_, other), (_, multi) = self.make(), self.make(), self.make(MultiRegion=True)
+        self.kms.create_alias(AliasName="alias/eastern", TargetKeyId=key)
+        blob = ciphertext(self.kms, single)
+        self.refused("AccessDeniedException", "kms:Decrypt on the resource associated with this ciphertext",
+                     west.decrypt, KeyId=single, CiphertextBlob=blob)
+        for arn, given in ((other, blob), (single.replace(f"key/{key}", "alias/eastern"), blob), (single, b"text"),
+                           (single, ciphertext(west, western)), (multi, ciphertext(self.kms, multi))):
+            self.refused("NotFoundException", "Invalid arn us-east-1", west.decrypt, KeyId=arn, CiphertextBlob=given)
+        self.refused("NotFoundException", "Invalid arn us-east-1", west.re_encrypt, SourceKeyId=single,
+                     CiphertextBlob=blob, DestinationKeyId=western)
+
     def test_reencrypt(self):
         (one, first), (two, second) = self.make(), self.make()
         blob = self.kms.encrypt(KeyId=one, Plaintext=b"text")["CiphertextBlob"]

@@ -73,6 +73,16 @@ class KeyTest(EndpointTest):
         self.assertLessEqual(made, set(found))
         self.refused("InvalidMarkerException", "Invalid marker", self.kms.list_keys, Marker="x")
 
+    def test_list_keys_by_resource_owner(self):
+        self.make()
+        own = self.call("ListKeys")
+        self.assertTrue(own["Keys"])
+        for owners in [], ["SELF"], ["OTHER_ACCOUNTS_VIA_RAM", "SELF"]:
+            self.assertEqual(own, self.call("ListKeys", ResourceOwners=owners))
+        self.assertEqual({"Keys": [], "Truncated": False},
+                         self.call("ListKeys", ResourceOwners=["OTHER_ACCOUNTS_VIA_RAM"], Limit=1))
+        self.refused("ValidationException", "resourceOwners", self.call, operation="ListKeys", ResourceOwners=["self"])
+
     # Tests for key states
 
     def in_state(self, state):

@@ -1,6 +1,7 @@
 /* Implements Encrypt, Decrypt, and ReEncrypt for symmetric keys and RSA keys. */
 #include "api/kms/private.h"
 
+#include "base/arn.h"
 #include "base/error.h"
 #include "base/validation.h"
 #include "crypto/crypto.h"
@@ -18,20 +19,28 @@ static const struct api_shape modifiers = {.type = JSON_ARRAY, .elements = &modi
 
 #define OF_CIPHERTEXT " on the resource associated with this ciphertext"
 
+/* Looks in one Region for the key material that encrypted 'blob'. */
+static int find_material(struct store *store, const char *region, const struct secret *blob,
+    struct kms_material *material, bool *found, struct error *err)
+{
+	struct bytes id = BYTES_INIT;
+	int rc;
+
+	kms_blob_material(blob, &id);
+	rc = kms_material_get(store, region, bytes_text(&id), material, found, err);
+	bytes_done(&id);
+	return rc;
+}
+
 /* Finds the key that encrypted 'blob', and loads the version of its key material that was used. */
 static int find_encrypting_key(struct estate *estate, const char *operation,
     const struct secret *blob, struct kms_key *key, struct secret *material, struct error *err)
 {
 	struct store *store = estate_store(estate);
-	struct bytes id = BYTES_INIT;
 	struct kms_material row;
 	bool found = false;
-	int rc;
+	int rc = find_material(store, estate_chosen_region(estate), blob, &row, &found, err);
 
-	kms_blob_material(blob, &id);
-	rc = kms_material_get(
-	    store, estate_chosen_region(estate), bytes_text(&id), &row, &found, err);
-	bytes_done(&id);
 	if (rc != 0)
 		return rc;
 	if (!found)
@@ -169,6 +178,36 @@ static int find_requested_key(struct estate *estate, const char *name,
 	return rc;
 }
 
+/*
+ * Denies access if 'name' is the ARN of the single-Region key that encrypted 'blob', and that key
+ * is in another Region. A public test that was recorded against AWS shows this error for Decrypt,
+ * although other requests get NotFoundException for an ARN of another Region.
+ */
+static int check_key_region(
+    struct estate *estate, const char *name, const struct secret *blob, struct error *err)
+{
+	const char *region = estate_chosen_region(estate);
+	struct store *store = estate_store(estate);
+	struct error ignored = ERROR_INIT;
+	struct kms_material material;
+	struct kms_key key;
+	struct arn arn;
+	bool found = false;
+	int rc;
+
+	if (!arn_parse(name, &arn) || strcmp(arn.region, region) == 0 || !kms_is_blob(blob) ||
+	    kms_key_find(store, arn.region, name, KMS_BY_ID, &key, &ignored) != 0)
+		return 0;
+	rc = find_material(store, arn.region, blob, &material, &found, err);
+	if (rc == 0 && found) {
+		if (material.key == key.number && !kms_is_multi_region(&key))
+			rc = kms_refuse_access(store, region, "Decrypt" OF_CIPHERTEXT, err);
+		kms_material_done(&material);
+	}
+	kms_key_done(&key);
+	return rc;
+}
+
 static int decrypt_symmetric(struct estate *estate, const struct json *input,
     const struct step_fields *fields, const struct secret *blob, struct kms_key *key,
     struct secret *plain, struct error *err)
@@ -180,7 +219,9 @@ static int decrypt_symmetric(struct estate *estate, const struct json *input,
 
 	if (rc != 0)
 		return rc;
-	if (name)
+	if (name && strcmp(fields->operation, "Decrypt") == 0)
+		rc = check_key_region(estate, name, blob, err);
+	if (rc == 0 && name)
 		rc = find_requested_key(estate, name, fields, blob, &named, err);
 	if (rc == 0 && !kms_is_blob(blob))
 		rc = kms_refuse_ciphertext(err);

@@ -271,8 +271,26 @@ static const struct api_member list_members[] = {
     {"Marker", &kms_marker, false},
 };
 
-static int put_keys(struct estate *estate, const struct json *input UNUSED,
-    const struct kms_page *page, struct json_writer *answer, struct error *err)
+/* ResourceOwners isn't in 'list_members', because it would become a command-line option. */
+static const struct api_shape owner = {
+    .type = JSON_STRING, .words = (const char *const[]){"SELF", "OTHER_ACCOUNTS_VIA_RAM", NULL}};
+static const struct api_shape owners = {.type = JSON_ARRAY, .elements = &owner};
+static const struct api_member owner_members[] = {{"ResourceOwners", &owners, false}};
+
+/* No other account shares keys with an estate, so only the owner SELF has any keys. */
+static bool lists_own_keys(const struct json *input)
+{
+	const struct json *first = json_first(input_value(input, "ResourceOwners"));
+
+	for (const struct json *at = first; at; at = json_next(at)) {
+		if (strcmp(json_string(at), "SELF") == 0)
+			return true;
+	}
+	return !first;
+}
+
+static int put_keys(struct estate *estate, const struct json *input, const struct kms_page *page,
+    struct json_writer *answer, struct error *err)
 {
 	const struct kms_range range = {
 	    estate_chosen_region(estate), 0, page->after, page->limit + 1, page->after_name};
@@ -283,7 +301,8 @@ static int put_keys(struct estate *estate, const struct json *input UNUSED,
 
 	if (rc != 0)
 		return rc;
-	rc = kms_key_list(store, &range, &keys, &count, err);
+	if (lists_own_keys(input))
+		rc = kms_key_list(store, &range, &keys, &count, err);
 	store_end_read(store);
 	if (rc != 0)
 		return rc;
@@ -304,8 +323,10 @@ static int list_keys(
     struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
 {
 	static const struct kms_listing listing = {put_keys, 100, "KeyId"};
+	static const struct api_shape owner_input = INPUT(owner_members);
+	const int rc = input_check(&owner_input, input, err);
 
-	return kms_list_page(estate, input, &listing, answer, err);
+	return rc == 0 ? kms_list_page(estate, input, &listing, answer, err) : rc;
 }
 
 static const struct api_operation operations[] = {
