@@ -178,7 +178,7 @@ static int set_value(struct parser *parser, const struct option_spec *option, st
 	case OPTION_ENUM:
 		return set_choice(parser, option, value, word, at);
 	case OPTION_LIST:
-		if (option->n_choices > 0) {
+		if (option->n_choices > 0 && (option->flags & OPTION_ONE_TOKEN) == 0) {
 			const int rc = set_choice(parser, option, value, word, at);
 
 			return rc == 0 ? add_to_list(parser, option, value, value->text, at) : rc;

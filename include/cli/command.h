@@ -57,7 +57,8 @@ enum option_flag {
 	OPTION_ANY_CASE = 1U << 3, /* The choices are matched case-insensitively. */
 	/*
 	 * A list option that can't be repeated. All of its values must follow a single occurrence
-	 * of the option's name.
+	 * of the option's name. The parser doesn't check them against the option's choices, because
+	 * a value can be a whole list in JSON, or the URL of a file.
 	 */
 	OPTION_ONE_TOKEN = 1U << 4,
 	/* The option is shown in the usage line even though it is optional. */

@@ -118,6 +118,28 @@ class CommandsTest(unittest.TestCase):
                 self.assertEqual(out, ours.stdout)
                 self.assertEqual(status, ours.status)
 
+    def test_list_with_fixed_values_accepts_json_and_files(self):
+        key = self.answer("create-key --query KeyMetadata.KeyId")
+        grant = f"create-grant --key-id {key} --grantee-principal arn:aws:iam::111122223333:role/a --operations"
+        self.estate.write("operations.json", '["Decrypt", "Encrypt"]')
+        for operations in ("Decrypt Encrypt", """'["Decrypt", "Encrypt"]'""", "file://operations.json"):
+            self.answer(f"{grant} {operations}")
+        for operations in ("Decrpyt", """'["Decrpyt"]'"""):
+            result = self.kms(f"{grant} {operations}")
+            self.assertEqual(254, result.status)
+            self.assertIn("ValidationException", result.stderr)
+        granted = self.answer(f"list-grants --key-id {key} --query Grants[].Operations")
+        self.assertEqual([["Decrypt", "Encrypt"]] * 3, [sorted(operations) for operations in granted])
+        result = self.kms(f"""decrypt --key-id {key} --dry-run --dry-run-modifiers '["IGNORE_CIPHERTEXT"]'""")
+        self.assertIn("DryRunOperationException", result.stderr)
+
+    def test_many_unknown_input_fields_are_rejected_in_little_processor_time(self):
+        # Comparing each of these names with all earlier ones would exceed the limit on processor time.
+        self.estate.write("fields.json", json.dumps({f"{number:x}": 1 for number in range(90_000)}))
+        result = self.estate.run("sh", "-c", "ulimit -t 5; localhsm kms list-keys --cli-input-json file://fields.json")
+        self.assertEqual(252, result.status)
+        self.assertIn('Unknown parameter in input: "0"', result.stderr)
+
     def test_data_after_base64_padding_is_rejected(self):
         for text in ("aGk=x", "aGk=aGk=", "aQ==aQ=="):
             result = self.kms(f"{MAC} --message {text}")

@@ -9,6 +9,7 @@
 #include "commands/localhsm/aws/python.h"
 #include "commands/localhsm/aws/shorthand.h"
 #include "commands/localhsm/aws/value.h"
+#include "json/json-twins.h"
 #include "json/json.h"
 
 #include <ctype.h>
@@ -303,10 +304,10 @@ static int add_options(const struct aws_request *request, struct json *input, st
 }
 
 /*
- * Copies one parameter from the --cli-input-json document to the request. The caller skips
- * parameters that were already set by options.
+ * Copies one parameter from the --cli-input-json document to the request, unless an option has set
+ * it. Unknown parameters are copied too, so that validation reports them. They can't be in the
+ * request yet, because no option sets them and the parser rejects duplicate names.
  */
-
 static int copy_input_field(const struct aws_request *request, const struct json *member,
     struct json *input, struct error *err)
 {
@@ -315,11 +316,13 @@ static int copy_input_field(const struct aws_request *request, const struct json
 	struct json *value = NULL;
 	int rc = 0;
 
+	if (shape && json_member(input, json_name(member)))
+		return 0;
 	if (shape && json_string(member))
 		rc = read_text(shape, json_string(member), request->has_raw_blobs, &value, err);
 	else
 		value = json_copy(member);
-	if (rc == 0 && !json_set(input, json_name(member), value))
+	if (rc == 0 && !json_add_member(input, json_name(member), value))
 		rc = error_raise(err, ERR_MEMORY);
 	return rc;
 }
@@ -339,11 +342,8 @@ static int copy_input_fields(const struct aws_request *request, const struct jso
 		    "Error parsing parameter '%s': Invalid type: expecting map, received %s",
 		    input_flag, python_class(given));
 	for (const struct json *at = json_first(given); at && rc == 0; at = json_next(at)) {
-		const char *name = json_name(at);
-
-		if (json_member(input, name) || (ignores_limit && strcmp(name, limit) == 0))
-			continue;
-		rc = copy_input_field(request, at, input, err);
+		if (!ignores_limit || strcmp(json_name(at), limit) != 0)
+			rc = copy_input_field(request, at, input, err);
 	}
 	return rc;
 }
