@@ -2,6 +2,7 @@
 #include "libraries/pkcs11/call.h"
 
 #include "base/text.h"
+#include "libraries/pkcs11/certificate-store.h"
 #include "libraries/pkcs11/names.h"
 #include "libraries/pkcs11/watch.h"
 #include "localhsm/client-trial.h"
@@ -79,8 +80,9 @@ struct result call_request(
 	struct connection *connection = session_connection(session);
 	struct error err = ERROR_INIT;
 
-	/* Don't simulate an HSM request if no user is logged in or the operation is inactive. */
-	if (connection_role(connection) == ROLE_NONE || (operation && !operation->mechanism))
+	/* Without a login, only certificates can be used. An inactive operation sends nothing. */
+	if ((connection_role(connection) == ROLE_NONE && !certificate_store_is_enabled(session)) ||
+	    (operation && !operation->mechanism))
 		return RESULT_OK;
 	if (connection_request(connection, &err) == 0 &&
 	    (!operation || connection_trial_operation(connection, kind, &err) == 0)) {

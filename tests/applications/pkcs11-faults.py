@@ -4,6 +4,7 @@
 import ctypes
 import os
 import pathlib
+import ssl
 import sys
 import time
 import unittest
@@ -16,6 +17,7 @@ from lab import ALICE, PASSWORD, Lab
 MODULE = os.environ["LOCALHSM_TEST_PKCS11"]
 AES_KEY_GEN, AES_ECB, AES_CMAC = 0x1080, Mechanism(0x1081), Mechanism(0x108a)
 RSA_KEY_GEN, RSA_PKCS = 0x0, Mechanism(0x1)
+CERTIFICATE, CERTIFICATE_TYPE, SUBJECT = 1, 0x80, 0x101
 KEY = {ck.VALUE_LEN: 32, ck.TOKEN: True, ck.LABEL: "key", ck.ENCRYPT: True, ck.SIGN: True}
 INITIALIZE = "import ctypes, sys; print(ctypes.CDLL(sys.argv[1]).C_Initialize(None))"
 
@@ -97,6 +99,27 @@ class FaultTest(unittest.TestCase):
             self.fault("throttled", "--requests", "1")
             self.refuses(ck.FUNCTION_FAILED, function, *args)
             function(*args)
+
+    def test_certificate_calls_are_requests_without_a_login(self):
+        self.estate.run("configure-pkcs11", "--enable-certificate-storage", "--default-retry-mode", "off", check=True)
+        session = self.start()
+        session.call("C_Logout")
+        der = ssl.PEM_cert_to_DER_cert(pathlib.Path(self.estate.client, "etc", "customerCA.crt").read_text())
+        certificate = {ck.CLASS: CERTIFICATE, CERTIFICATE_TYPE: 0, SUBJECT: b"\x30\0", ck.VALUE: der}
+        stored = session.create(certificate)
+        for function, *args in ((session.create, certificate), (session.find, {ck.CLASS: CERTIFICATE}),
+                                (session.call, "C_SetAttributeValue", stored, ck.template({ck.LABEL: "web"}), 1),
+                                (session.call, "C_DestroyObject", stored)):
+            self.fault("throttled", "--requests", "1")
+            self.refuses(ck.FUNCTION_FAILED, function, *args)
+            function(*args)
+
+    def test_search_without_a_login_or_certificate_storage_is_no_request(self):
+        session = self.start()
+        session.call("C_Logout")
+        self.fault("throttled", "--requests", "1")
+        session.ask("C_FindObjectsInit", ck.template({}), 0)
+        self.assertEqual({1}, self.left())
 
     def test_retry_after_a_lost_response_creates_a_duplicate_key(self):
         session = self.start()
