@@ -106,6 +106,8 @@ size_t cipher_add_length(const struct cipher *cipher, size_t len);
 MUST_CHECK int cipher_end(struct cipher *cipher, struct bytes *out, struct error *err);
 /* Returns the maximum output length of cipher_end(). */
 size_t cipher_end_max_length(const struct cipher *cipher);
+/* Returns true if a padded ciphertext is so far empty, or ends with a partial block. */
+bool cipher_is_truncated(const struct cipher *cipher);
 
 /* Returns the GCM IV that cipher_whole() generated. It is WRAP_IV_LEN bytes long. */
 const unsigned char *cipher_iv(const struct cipher *cipher);

@@ -2,6 +2,7 @@
 #include "libraries/pkcs11/crypt.h"
 
 #include "base/bytes.h"
+#include "libraries/pkcs11/binding.h"
 #include "libraries/pkcs11/gcm-advice.h"
 #include "libraries/pkcs11/mechanism.h"
 #include "libraries/pkcs11/names.h"
@@ -16,7 +17,7 @@ static struct operation *operation_of(struct session *session, enum key_purpose 
 }
 
 struct result crypt_init(struct session *session, enum key_purpose purpose,
-    const CK_MECHANISM *given, CK_OBJECT_HANDLE key)
+    const CK_MECHANISM *given, CK_OBJECT_HANDLE key, void *caller)
 {
 	struct operation *operation = operation_of(session, purpose);
 	const struct mechanism *mechanism = mechanism_find(given->mechanism, USE_ENCRYPT);
@@ -50,7 +51,8 @@ struct result crypt_init(struct session *session, enum key_purpose purpose,
 	if (!is_ok(result))
 		return result;
 	operation->mechanism = mechanism;
-	operation->iv = request.iv;
+	/* SunPKCS11 frees the IV when C_EncryptInit returns, so C_Encrypt must not write to it. */
+	operation->iv = request.iv && !binding_caller_is_sunpkcs11(caller) ? request.iv : NULL;
 	operation->has_zero_iv = request.has_zero_iv;
 	operation->refusal = request.refusal;
 	operation->overhead = purpose == KEY_TO_DECRYPT ? request.overhead : 0;
@@ -240,11 +242,17 @@ struct result crypt_final(
 	struct bytes output = BYTES_INIT;
 	struct error err = ERROR_INIT;
 	struct result result = check_call(session, purpose, 0, false);
+	size_t max_len;
 
 	if (!is_ok(result))
 		return result;
-	if (!out || *out_len < cipher_end_max_length(operation->cipher))
-		return output_length(cipher_end_max_length(operation->cipher), out, out_len);
+	max_len = cipher_end_max_length(operation->cipher);
+	/*
+	 * A truncated ciphertext fails with a buffer of any size. CKR_BUFFER_TOO_SMALL would leave
+	 * the operation active, and SunPKCS11 would reuse the session without ending it.
+	 */
+	if (!out || (*out_len < max_len && !cipher_is_truncated(operation->cipher)))
+		return output_length(max_len, out, out_len);
 	result = cipher_end(operation->cipher, &output, &err) == 0
 		     ? output_copy(output.data, output.len, out, out_len)
 		     : refuse_data(operation, purpose, &err);

@@ -504,6 +504,14 @@ size_t cipher_end_max_length(const struct cipher *cipher)
 	return mechanisms[cipher->use->cipher].pads ? mechanisms[cipher->use->cipher].block : 0;
 }
 
+bool cipher_is_truncated(const struct cipher *cipher)
+{
+	const size_t block = mechanisms[cipher->use->cipher].block;
+
+	return mechanisms[cipher->use->cipher].pads && !encrypts(cipher) &&
+	       (cipher->input_len == 0 || cipher->input_len % block != 0);
+}
+
 const unsigned char *cipher_iv(const struct cipher *cipher)
 {
 	return cipher->parameters.iv;

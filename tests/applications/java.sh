@@ -66,6 +66,49 @@ key generate-symmetric generic-secret --label mac --key-length-bytes 32
 same 'the recommended code' '32 true' "$(cat result)"
 grep -A2 '^Error 1 of' summary | grep -q 'Fix: SunPKCS11 .*AES/CBC/PKCS5Padding.*HMAC' || fail "$(cat summary)"
 
+step 'a truncated ciphertext, and AES-GCM with a zero IV'
+cat >Reuse.java <<'END'
+import java.security.*;
+import java.util.Arrays;
+import javax.crypto.*;
+import javax.crypto.spec.*;
+
+class Reuse {
+    public static void main(String[] args) throws Exception {
+        Provider hsm = Security.getProvider("SunPKCS11").configure("java.cfg");
+        KeyStore store = KeyStore.getInstance("PKCS11", hsm);
+        store.load(null, System.getenv("PIN").toCharArray());
+        Key key = store.getKey("data", null);
+        IvParameterSpec iv = new IvParameterSpec(new byte[16]);
+
+        Cipher cbc = Cipher.getInstance("AES/CBC/PKCS5Padding", hsm);
+        cbc.init(Cipher.ENCRYPT_MODE, key, iv);
+        byte[] sealed = cbc.doFinal(new byte[20]);
+        for (int length = sealed.length - 1; length >= 0; length--) {
+            try {
+                cbc.init(Cipher.DECRYPT_MODE, key, iv);
+                cbc.doFinal(Arrays.copyOf(sealed, length));
+            } catch (GeneralSecurityException | ProviderException expected) {
+                // Only the next decryption matters.
+            }
+            cbc = Cipher.getInstance("AES/CBC/PKCS5Padding", hsm);
+            cbc.init(Cipher.DECRYPT_MODE, key, iv);
+            cbc.doFinal(sealed);
+        }
+
+        // Writing the IV to freed memory would corrupt the heap within these rounds.
+        int total = 0;
+        for (int length = 1; length <= 200; length++) {
+            Cipher gcm = Cipher.getInstance("AES/GCM/NoPadding", hsm);
+            gcm.init(Cipher.ENCRYPT_MODE, key, new GCMParameterSpec(128, new byte[12]));
+            total += gcm.doFinal(new byte[length]).length - length;
+        }
+        System.out.println(total);
+    }
+}
+END
+same 'the length of all tags' 3200 "$(java Reuse.java)"
+
 step 'the advice about usage attributes'
 cat >Usage.java <<'END'
 import java.security.*;

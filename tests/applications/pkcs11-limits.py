@@ -157,6 +157,24 @@ class LimitTest(p.Pkcs11Case):
             self.addCleanup(self.session.call, "C_DestroyObject", self.session.create(certificate))
         self.refuses(ck.FUNCTION_FAILED, "at most 60 certificates", lambda: self.session.create(certificate))
 
+    def test_truncated_ciphertext_ends_the_operation_even_with_a_short_buffer(self):
+        mechanism = Mechanism(p.CBC_PAD, bytes(16))
+        sealed = self.session.run("Encrypt", mechanism, self.key, bytes(40))
+
+        def decrypt(data):
+            self.session.call("C_DecryptInit", ctypes.byref(mechanism), self.key)
+            self.session.output("C_DecryptUpdate", buffer(data), len(data))
+            length = ck.ULONG()
+            self.session.call("C_DecryptFinal", None, ctypes.byref(length))
+            self.assertEqual(16, length.value)
+            return self.session.ask("C_DecryptFinal", buffer(bytes(16)), ctypes.byref(ck.ULONG(0)))
+
+        self.assertEqual(ck.ENCRYPTED_DATA_LEN_RANGE, decrypt(sealed[:47]))
+        self.assertEqual(ck.ENCRYPTED_DATA_LEN_RANGE, decrypt(sealed[:5]))
+        self.assertEqual(ck.ENCRYPTED_DATA_INVALID, decrypt(b""))
+        self.assertEqual(ck.BUFFER_TOO_SMALL, decrypt(sealed))
+        self.assertEqual(bytes(8), self.session.output("C_DecryptFinal"))
+
     def test_empty_messages(self):
         for mechanism in p.gcm(), p.gcm(b""), Mechanism(p.CBC_PAD, bytes(16)):
             sealed = self.session.run("Encrypt", mechanism, self.key, b"")
