@@ -29,6 +29,9 @@ struct scratch_kind {
 	const char *unmarked_name, *unmarked_file;
 };
 
+/* The temporary directories of commands such as 'localhsm run' and 'localhsm drill'. */
+extern const struct scratch_kind scratch_workspaces;
+
 /* A temporary directory. All fields are zero until the directory is created. */
 struct scratch {
 	char *path;
@@ -55,5 +58,11 @@ void scratch_done(struct scratch *scratch);
  * if no running process has locked it.
  */
 void scratch_sweep(const struct scratch_kind *kind, const char *parent);
+
+/*
+ * Returns true if the existing file 'path' is inside a temporary directory of the given kind, and
+ * will therefore be removed. Symbolic links in 'path' are resolved first.
+ */
+bool scratch_contains(const struct scratch_kind *kind, const char *path);
 
 #endif

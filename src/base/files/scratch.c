@@ -12,6 +12,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <fnmatch.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,6 +24,9 @@
 #define MARKER ".made-by-localhsm-run"
 #define RANDOM_PART "XXXXXX"
 #define OPEN_DIRECTORY (O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
+
+/* This prefix is also hard-coded in aws-wrapper.sh. */
+const struct scratch_kind scratch_workspaces = {.prefix = "localhsm-run-"};
 
 /* NOLINTBEGIN(misc-no-recursion) */
 static int remove_contents(int parent, const char *name, const char *skipped_name);
@@ -134,6 +138,22 @@ void scratch_sweep(const struct scratch_kind *kind, const char *parent)
 	while ((entry = readdir(dir)) != NULL)
 		sweep_entry(kind, dirfd(dir), entry->d_name);
 	closedir(dir);
+}
+
+bool scratch_contains(const struct scratch_kind *kind, const char *path)
+{
+	char directory[PATH_MAX], marker[PATH_MAX];
+
+	if (!realpath(path, directory))
+		return false;
+	for (char *slash; (slash = strrchr(directory, '/')) != NULL; *slash = '\0') {
+		const char *name = required_file_of(kind, slash + 1);
+
+		if (name && snprintf(marker, sizeof(marker), "%s/%s", directory, name) < PATH_MAX &&
+		    access(marker, F_OK) == 0)
+			return true;
+	}
+	return false;
 }
 
 /*

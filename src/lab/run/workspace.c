@@ -15,9 +15,6 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-/* This prefix is also hard-coded in aws-wrapper.sh. */
-static const struct scratch_kind workspaces = {.prefix = "localhsm-run-"};
-
 /*
  * Returns true if the temporary directory can be created in 'base'. The path can't contain ':',
  * because it is added to PATH, or '$', because the AWS CLI expands variables in paths. The file
@@ -39,7 +36,7 @@ int workspace_make(struct scratch *scratch, char *(*variable)(const char *name),
 
 	for (size_t i = 0; i < ARRAY_LENGTH(places); i++) {
 		if (places[i] && realpath(places[i], base) && is_suitable(base) &&
-		    scratch_make(scratch, &workspaces, base, NULL))
+		    scratch_make(scratch, &scratch_workspaces, base, NULL))
 			return 0;
 	}
 	return error_raise(err, ERR_RUN,

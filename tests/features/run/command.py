@@ -15,6 +15,7 @@ import time
 import lab
 import sanitizers
 from lab import ALICE, PASSWORD, PROGRAMS, LabTest
+from sharing import local_only
 from terminal import Terminal
 
 # This program prints the name of each signal that it receives, and exits with status 7 on SIGTERM.
@@ -221,6 +222,32 @@ class EstateTest(RunTest):
         for more, count, warns in ([], "0", True), (["--fresh"], "0", False), (["--snapshot", "saved"], "1", False):
             result = self.estate.run("localhsm", "run", "--network", "--strict", *more, "--", "sh", "-c", self.COUNT)
             self.assertEqual((count, warns), (result.stdout.strip(), "a new, empty" in result.stderr), more)
+
+    def flushed_files(self, text, *options):
+        """Runs a script under 'localhsm run', and returns the paths of the files that were flushed."""
+        self.estate.run("strace", "-fy", "-o", "trace", "-e", "trace=fsync,fdatasync", "localhsm", "run", "--network",
+                        *options, "--", "/bin/sh", "-ec", text, check=True, env={**self.env, **sanitizers.for_strace()})
+        return set(re.findall(r"sync\(\d+<([^>]*)>", self.estate.read("trace").decode()))
+
+    def test_only_the_database_of_a_temporary_estate_is_not_flushed(self):
+        work = os.path.realpath(self.estate.work)
+        os.mkdir(self.estate.path("snapshots"))
+        flushed = self.flushed_files("""
+            localhsm kms create-key
+            localhsm snapshot save snapshots/saved
+            LOCALHSM_HOME=$PWD/other localhsm kms create-key
+            LOCALHSM_HOME=$PWD/localhsm-run-unmark/estate localhsm kms create-key
+            mkdir linked
+            ln -s "$PWD/linked" "$LOCALHSM_HOME/../link"
+            LOCALHSM_HOME=$LOCALHSM_HOME/../link localhsm kms create-key""", "--fresh")
+        self.assertEqual({f"{work}/{name}/estate.db-wal" for name in ("other", "localhsm-run-unmark/estate", "linked")},
+                         {path for path in flushed if path.endswith("-wal")})
+        self.assertTrue(any(path.startswith(f"{work}/snapshots/") for path in flushed), flushed)
+
+    @local_only("it traces the flushes of SQLite's files")
+    def test_permanent_estate_is_flushed(self):
+        wal = os.path.realpath(os.path.join(self.estate.home, "estate.db-wal"))
+        self.assertIn(wal, self.flushed_files("localhsm kms create-key"))
 
     def test_fresh_needs_no_home(self):
         self.assertEqual("0\n", self.script(self.COUNT, "--fresh", env={"LOCALHSM_HOME": None}))

@@ -2,8 +2,6 @@
 #include "store/sqlite/vfs/private.h"
 
 #include "base/files.h"
-#include "base/sandbox.h"
-#include "base/trial.h"
 
 #include <errno.h>
 #include <string.h>
@@ -68,11 +66,7 @@ static int vfs_sync(sqlite3_file *base, int flags UNUSED)
 {
 	struct vfs_file *file = (struct vfs_file *)base;
 
-	/*
-	 * Skip the flush during a drill. The drill uses a temporary estate, which doesn't need to
-	 * survive a crash.
-	 */
-	if (sandbox_variable(TRIAL_DIRECTORY))
+	if (file->vfs->is_temporary)
 		return SQLITE_OK;
 	if (fdatasync(fd_of(base)) != 0)
 		return SQLITE_IOERR_FSYNC;

@@ -1,6 +1,8 @@
 /* Registers the custom VFS, and opens the database and WAL files through it. */
 #include "store/sqlite/vfs/private.h"
 
+#include "base/scratch.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -73,6 +75,7 @@ static int vfs_open(
 	if (flags & SQLITE_OPEN_MAIN_DB) {
 		*file = (struct vfs_file){.vfs = vfs, .descriptor = &vfs->database};
 		vfs->path = path;
+		vfs->is_temporary = scratch_contains(&scratch_workspaces, path);
 		vfs->database = open_file(path, 0, 0, &is_read_only);
 		vfs->read_only_cause = is_read_only ? errno : 0;
 	} else if (flags & SQLITE_OPEN_WAL) {

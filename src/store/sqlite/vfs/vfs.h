@@ -53,6 +53,8 @@ struct vfs {
 	char name[32];
 	bool skips_locks; /* Set this before vfs_connect() to disable locking on read-only media. */
 	const char *path; /* Path of the database file */
+	/* True for a temporary estate, which isn't flushed because it needn't survive a crash. */
+	bool is_temporary;
 	struct descriptor *database, *wal;
 	/* The errno value from a failed attempt to open the database for writing, or 0 */
 	int read_only_cause;
