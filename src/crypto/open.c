@@ -1,5 +1,5 @@
 /*
- * Caches decoded private keys. OpenSSL takes longer to decode a key than to sign with it, and a
+ * Caches decoded keys. OpenSSL takes longer to decode a key than to sign or wrap with it, and a
  * cached RSA key also keeps its blinding values.
  *
  * Keys are looked up by the SHA-256 hash of their encoding, so an entry can never be stale. Callers
@@ -64,20 +64,29 @@ static void cache_add(const unsigned char *digest, EVP_PKEY *key)
 	pthread_mutex_unlock(&lock);
 }
 
-EVP_PKEY *crypto_open_private(const struct secret *material)
+/* Opens the key that 'der' encodes. 'material' has the same bytes, or is NULL for a public key. */
+static EVP_PKEY *open_key(const void *der, size_t len, const struct secret *material)
 {
 	unsigned char digest[CRYPTO_SHA256_LEN];
-	EVP_PKEY *key;
+	const bool has_digest = crypto_sha256(der, len, digest, NULL) == 0;
+	EVP_PKEY *key = has_digest ? cache_find(digest) : NULL;
 
-	if (crypto_sha256(material->data, material->len, digest, NULL) != 0)
-		return crypto_load_private(material);
-	key = cache_find(digest);
-	if (!key) {
-		key = crypto_load_private(material);
-		if (key)
-			cache_add(digest, key);
-	}
+	if (key)
+		return key;
+	key = material ? crypto_load_private(material) : crypto_load_public(der, len);
+	if (key && has_digest)
+		cache_add(digest, key);
 	return key;
+}
+
+EVP_PKEY *crypto_open_private(const struct secret *material)
+{
+	return open_key(material->data, material->len, material);
+}
+
+EVP_PKEY *crypto_open_public(const void *spki, size_t len)
+{
+	return open_key(spki, len, NULL);
 }
 
 void crypto_close_keys(void)

@@ -108,6 +108,8 @@ EVP_PKEY *crypto_open_private(const struct secret *material);
  * encoding is invalid.
  */
 EVP_PKEY *crypto_load_public(const void *spki, size_t len);
+/* Like crypto_load_public(), but caches the key. The caller must not modify the result. */
+EVP_PKEY *crypto_open_public(const void *spki, size_t len);
 /*
  * Like crypto_load_public(), but takes the contents of the AlgorithmIdentifier and of the key's BIT
  * STRING separately.

@@ -344,26 +344,6 @@ static int generate_secret(struct connection *connection, const struct key_spec 
 
 /* Pairs */
 
-static int set_pair_material(const struct key_spec *spec, struct key_object *public_key,
-    struct key_object *private_key, struct error *err)
-{
-	struct secret private_material = SECRET_INIT;
-	struct bytes public_material = BYTES_INIT, copy = BYTES_INIT;
-	int rc = crypto_generate(spec, &private_material, &public_material, err);
-
-	bytes_append(&copy, public_material.data, public_material.len);
-	if (!rc && bytes_failed(&copy))
-		rc = error_raise(err, ERR_MEMORY);
-	if (!rc)
-		rc = key_object_set_material(public_key, NULL, &public_material, err);
-	if (!rc)
-		rc = key_object_set_material(private_key, &private_material, &copy, err);
-	secret_done(&private_material);
-	bytes_done(&public_material);
-	bytes_done(&copy);
-	return rc;
-}
-
 static int check_room(
     struct connection *connection, bool session, const struct key_counts *more, struct error *err)
 {
@@ -418,7 +398,7 @@ static int generate_pair(struct connection *connection, const struct key_spec *s
 	if (!rc)
 		rc = check_room_for_pair(connection, private_template, err);
 	if (!rc)
-		rc = set_pair_material(spec, &public_key, &private_key, err);
+		rc = key_object_generate_pair(spec, &public_key, &private_key, err);
 	if (!rc)
 		rc = place(connection, &making, err);
 	if (!rc) {

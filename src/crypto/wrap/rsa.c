@@ -132,7 +132,7 @@ int crypto_rsa_decrypt(EVP_PKEY *key, const struct rsa_scheme *scheme, const voi
 static int wrap(const void *spki, size_t spki_len, const struct rsa_scheme *scheme,
     const struct secret *payload, struct bytes *wrapped, struct error *err)
 {
-	EVP_PKEY *key = crypto_load_public(spki, spki_len);
+	EVP_PKEY *key = crypto_open_public(spki, spki_len);
 	int rc;
 
 	if (key && crypto_is_rsa(key))

@@ -49,32 +49,57 @@ int key_object_copy(struct key_object *to, const struct key_object *from, struct
 	return rc;
 }
 
-static int derive_public(struct key_object *key, struct error *err)
+/* Sets the attributes that follow from the key's public material, which 'info' describes. */
+static int describe_public(
+    struct key_object *key, const struct crypto_public_info *info, struct error *err)
 {
-	struct crypto_public_info info;
 	struct key_view *view = &key->view;
-	int rc =
-	    crypto_public_info(key->public_material.data, key->public_material.len, &info, err);
+	int rc;
 
-	if (rc != 0)
-		return rc;
-	view->curve = info.curve;
-	view->ec_point = info.ec_point;
-	view->public_exponent = info.public_exponent;
-	view->modulus = info.modulus;
-	view->modulus_size_bits = info.modulus_bits;
-	view->mldsa_algorithm = info.mldsa_algorithm;
-	view->key_length_bytes = info.length_bytes;
-	bytes_init(&info.ec_point);
-	bytes_init(&info.public_exponent);
-	bytes_init(&info.modulus);
-	crypto_public_info_done(&info);
+	view->curve = info->curve;
+	view->modulus_size_bits = info->modulus_bits;
+	view->mldsa_algorithm = info->mldsa_algorithm;
+	view->key_length_bytes = info->length_bytes;
+	bytes_append(&view->ec_point, info->ec_point.data, info->ec_point.len);
+	bytes_append(&view->public_exponent, info->public_exponent.data, info->public_exponent.len);
+	bytes_append(&view->modulus, info->modulus.data, info->modulus.len);
+	if (bytes_failed(&view->ec_point) || bytes_failed(&view->public_exponent) ||
+	    bytes_failed(&view->modulus))
+		return error_raise(err, ERR_MEMORY);
 	view->has_check_value = true;
 	rc = crypto_check_value_public(
 	    key->public_material.data, key->public_material.len, view->check_value, err);
 	if (rc == 0 && view->class == KEY_CLASS_PRIVATE)
 		rc = crypto_private_length(&key->material, &view->key_length_bytes, err);
 	return rc;
+}
+
+/* Decodes the public material once, for 'key' and for 'other_half' unless that is NULL. */
+static int derive_public(struct key_object *key, struct key_object *other_half, struct error *err)
+{
+	struct crypto_public_info info;
+	int rc =
+	    crypto_public_info(key->public_material.data, key->public_material.len, &info, err);
+
+	if (rc != 0)
+		return rc;
+	rc = describe_public(key, &info, err);
+	if (rc == 0 && other_half)
+		rc = describe_public(other_half, &info, err);
+	crypto_public_info_done(&info);
+	return rc;
+}
+
+int key_object_generate_pair(const struct key_spec *spec, struct key_object *public_key,
+    struct key_object *private_key, struct error *err)
+{
+	struct bytes *spki = &public_key->public_material;
+	int rc = crypto_generate(spec, &private_key->material, spki, err);
+
+	bytes_append(&private_key->public_material, spki->data, spki->len);
+	if (rc == 0 && bytes_failed(&private_key->public_material))
+		rc = error_raise(err, ERR_MEMORY);
+	return rc == 0 ? derive_public(public_key, private_key, err) : rc;
 }
 
 int key_object_set_material(struct key_object *key, struct secret *material,
@@ -90,7 +115,7 @@ int key_object_set_material(struct key_object *key, struct secret *material,
 		bytes_init(public_material);
 	}
 	if (view->class != KEY_CLASS_SECRET)
-		return derive_public(key, err);
+		return derive_public(key, NULL, err);
 	view->key_length_bytes = (uint32_t)key->material.len;
 	view->has_check_value = view->type != KEY_GENERIC_SECRET;
 	return view->has_check_value ? crypto_check_value_symmetric(

@@ -36,6 +36,9 @@ MUST_CHECK int key_object_copy(
  */
 MUST_CHECK int key_object_set_material(struct key_object *key, struct secret *material,
     struct bytes *public_material, struct error *err);
+/* Generates the material of a new key pair, and derives the attributes of both halves. */
+MUST_CHECK int key_object_generate_pair(const struct key_spec *spec, struct key_object *public_key,
+    struct key_object *private_key, struct error *err);
 
 MUST_CHECK int key_object_write(
     const struct key_object *key, struct secret *plain, struct error *err);
