@@ -18,6 +18,7 @@
  *
  * These operations need a module, whose token is first filled to at least KEYS keys:
  * - generate: Generate an AES-256 token key.
+ * - oaep: Wrap an AES-256 key with 2048-bit RSA, OAEP, and SHA-1.
  * - find: Find a key by its label.
  * - attribute: Read one attribute of a key.
  * - start: Finalize the module, initialize it again, and log in.
@@ -208,7 +209,7 @@ static bool token_rsa_begin(void)
 	static unsigned char exponent[] = {1, 0, 1};
 	CK_ULONG bits = 2048;
 	CK_ATTRIBUTE public[] = {{CKA_MODULUS_BITS, &bits, sizeof(bits)},
-	    {CKA_PUBLIC_EXPONENT, exponent, sizeof(exponent)}};
+	    {CKA_PUBLIC_EXPONENT, exponent, sizeof(exponent)}, {CKA_WRAP, &yes, sizeof(yes)}};
 
 	token_mechanism.mechanism = CKM_SHA256_RSA_PKCS;
 	return make_pair(CKM_RSA_PKCS_KEY_PAIR_GEN, public, ARRAY_LENGTH(public));
@@ -219,6 +220,18 @@ static bool token_wrap_begin(void)
 	token_mechanism.mechanism =
 	    is_cloudhsm ? CKM_CLOUDHSM_AES_KEY_WRAP_ZERO_PAD : CKM_AES_KEY_WRAP_PAD;
 	return make_key(other, &no, &token_key) && make_key(other, &no, &token_payload);
+}
+
+/* SoftHSM supports only SHA-1 for OAEP. */
+static bool token_oaep_begin(void)
+{
+	static CK_RSA_PKCS_OAEP_PARAMS oaep = {CKM_SHA_1, CKG_MGF1_SHA1, CKZ_DATA_SPECIFIED};
+
+	if (!token_rsa_begin())
+		return false;
+	token_key = token_public;
+	token_mechanism = (CK_MECHANISM){CKM_RSA_PKCS_OAEP, &oaep, sizeof(oaep)};
+	return make_key(other, &no, &token_payload);
 }
 
 static CK_GCM_PARAMS gcm;
@@ -516,6 +529,7 @@ static const struct {
     {"ecdsa", true, token_ecdsa_begin, token_sign},
     {"rsa", true, token_rsa_begin, token_sign},
     {"wrap", true, token_wrap_begin, token_wrap},
+    {"oaep", true, token_oaep_begin, token_wrap},
     {"generate", true, NULL, token_generate},
     {"find", true, NULL, token_find},
     {"cbc", true, token_cbc_begin, token_encrypt},

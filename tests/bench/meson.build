@@ -24,6 +24,8 @@ if not is_sanitized
   benchmark('risks', python, args: files('risks.py'), depends: [programs, beside, requests, pkcs11_module],
     env: bench_env, timeout: 300)
 endif
+benchmark('suite', python, args: files('suite.py'), depends: [programs, beside, requests, pkcs11_module],
+  env: bench_env, timeout: 900)
 benchmark('endpoint', python, args: files('endpoint.py'), depends: [programs, beside, requests, pkcs11_module],
   env: bench_env, timeout: 900)
 benchmark('plan', python, args: files('plan.py'), depends: [programs, beside, requests, pkcs11_module],
