@@ -445,7 +445,7 @@ MUST_CHECK int partition_mtls_set_level(struct partition *partition,
  * values.
  */
 #define PASSWORD_COST_STANDARD 16384
-#define PASSWORD_COST_FAST 1024
+#define PASSWORD_COST_FAST 16
 MUST_CHECK int partition_password_cost(struct store *store, uint64_t *cost, struct error *err);
 
 /*

@@ -120,9 +120,10 @@ const struct command command_set_logs_full = {
 const struct command command_set_password_cost_fast = {
     .path = "set password-cost fast",
     .summary = "Use a fast password hash, for continuous integration",
-    .description = "Hashes new passwords with low-cost scrypt parameters (N=2^10, r=8, p=1), which "
-		   "makes logins faster. Use this setting only for temporary test environments. "
-		   "Existing passwords aren't affected.\n\n"
+    .description = "Hashes new passwords with low-cost scrypt parameters (N=16, r=8, p=1), which "
+		   "makes logins faster. These parameters don't slow down password guessing, so "
+		   "use this setting only for temporary test environments. Existing passwords "
+		   "aren't affected.\n\n"
 		   "The estate is created if it doesn't exist.",
     EXAMPLES({{"Speed up logins in tests", "set password-cost fast"}}),
     SET_COMMAND("password-cost", "fast"),
