@@ -96,9 +96,12 @@ MUST_CHECK int file_write(const char *path, const void *data, size_t len, mode_t
 #define FILE_KEEP_ACCESS ((mode_t)1 << 16)
 /*
  * Add this flag to 'mode' for the output of a tool that imitates AWS's. Two kinds of existing file
- * are then written in place, and not atomically: an empty file that this user owns, which the
- * calling program might have open, and a bind-mounted file. Such a file gets the mode of a new file
- * where possible. The process must be single-threaded, because its umask changes briefly.
+ * are then written in place, and not atomically: a file that this user owns, which the calling
+ * program might have open, and a bind-mounted file. Such a file gets the mode of a new file where
+ * possible. The process must be single-threaded, because its umask changes briefly.
+ *
+ * This user's file is still replaced if it isn't empty, and either it has another hard link or the
+ * caller passes an owner or FILE_KEEP_ACCESS.
  */
 #define FILE_ALLOW_IN_PLACE ((mode_t)1 << 17)
 /* Add this flag to 'mode' to keep a new file from the group, even in a shared directory. */

@@ -113,8 +113,8 @@ const struct command command_key_generate_file = {
 	"key. It contains a DER SEQUENCE of the version number 1, the key reference, and the "
 	"SubjectPublicKeyInfo. AWS doesn't document either reference format, so localhsm's files "
 	"may differ from AWS's.\n\n"
-	"An existing file is replaced atomically, except that an empty file of your own or a "
-	"bind-mounted file is written in place. The file's mode is 0644, "
+	"An existing file is written in place if it is bind-mounted, or if you own it and it is "
+	"empty or has no other hard link. Any other file is replaced. The file's mode is 0644, "
 	"modified by your umask. The Windows-only encoding ksp-key-reference isn't supported.",
     OPTIONS(options),
     EXAMPLES({

@@ -58,14 +58,18 @@ int file_temporary_open(const char *target, mode_t mode, char **name);
 /* Removes temporary files that killed processes left in the same directory as 'target'. */
 void file_temporary_sweep(const char *target);
 
-/* Opens 'target' for writing if FILE_ALLOW_IN_PLACE applies to it. Otherwise returns -1. */
-int file_in_place_open(const char *target);
+/*
+ * Opens 'target' for writing if it is bind-mounted, or is this user's empty file. With 'may_reuse',
+ * this user's file can have contents, unless it has another hard link. Otherwise returns -1.
+ */
+int file_in_place_open(const char *target, bool may_reuse);
 /* Reserves disk space without changing the contents. Returns 0, or -1 with errno set. */
 int file_in_place_reserve(int fd, size_t len);
 /* Gives the file the mode that a new file would get, if this user may change the mode. */
 void file_in_place_set_mode(int fd, const char *target, mode_t mode);
 /*
- * Overwrites the contents. Returns 0, or -1 with errno set. A failure leaves an empty file empty.
+ * Overwrites the contents, and makes other writers wait until 'fd' is closed. Returns 0, or -1 with
+ * errno set. A failure leaves an empty file empty.
  */
 int file_in_place_write(int fd, const void *data, size_t len);
 

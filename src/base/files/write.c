@@ -40,6 +40,7 @@ struct file_draft {
 	size_t len;
 	/* True if 'fd' is the target itself. The data then waits in 'pending' until commit(). */
 	bool is_in_place;
+	bool is_reused; /* With 'is_in_place', true unless the target is empty or bind-mounted. */
 	struct secret pending;
 	mode_t mode;
 };
@@ -144,6 +145,25 @@ static int open_direct(struct file_draft *draft)
 	return draft->fd < 0 ? -1 : 0;
 }
 
+/* 'old' describes the existing target, if there is one. Returns 0, or -1 with errno set. */
+static int open_temporary(
+    struct file_draft *draft, const struct stat *old, const struct file_owner *owner)
+{
+	const mode_t mode = draft->mode;
+
+	file_temporary_sweep(draft->target);
+	draft->fd = open_unnamed(draft->target, mode & ALLPERMS);
+	if (draft->fd < 0)
+		draft->fd = file_temporary_open(draft->target, mode & ALLPERMS, &draft->name);
+	if (draft->fd < 0 || set_owner(draft->fd, owner) != 0)
+		return -1;
+	if (old)
+		keep_access(draft->fd, old, mode, owner);
+	if (!(mode & FILE_NEVER_SHARE))
+		file_share(draft->fd, draft->target);
+	return 0;
+}
+
 /*
  * Opens the file that will receive the data, which is normally a temporary file. Returns 0, or -1
  * with errno set.
@@ -161,7 +181,12 @@ static int open_draft(struct file_draft *draft, mode_t mode, const struct file_o
 	if (exists && !S_ISREG(status.st_mode))
 		return open_direct(draft);
 	draft->mode = mode;
-	draft->fd = exists && (mode & FILE_ALLOW_IN_PLACE) ? file_in_place_open(draft->target) : -1;
+	if (exists && (mode & FILE_ALLOW_IN_PLACE)) {
+		draft->fd = file_in_place_open(draft->target, false);
+		draft->is_reused = draft->fd < 0 && !owner && !(mode & FILE_KEEP_ACCESS);
+		if (draft->is_reused)
+			draft->fd = file_in_place_open(draft->target, true);
+	}
 	draft->is_in_place = draft->fd >= 0;
 	if (draft->is_in_place)
 		return 0;
@@ -169,17 +194,7 @@ static int open_draft(struct file_draft *draft, mode_t mode, const struct file_o
 	if (exists &&
 	    (access(draft->target, W_OK) != 0 || !can_be_replaced(draft->target, &status)))
 		return -1;
-	file_temporary_sweep(draft->target);
-	draft->fd = open_unnamed(draft->target, mode & ALLPERMS);
-	if (draft->fd < 0)
-		draft->fd = file_temporary_open(draft->target, mode & ALLPERMS, &draft->name);
-	if (draft->fd < 0 || set_owner(draft->fd, owner) != 0)
-		return -1;
-	if (exists)
-		keep_access(draft->fd, &status, mode, owner);
-	if (!(mode & FILE_NEVER_SHARE))
-		file_share(draft->fd, draft->target);
-	return 0;
+	return open_temporary(draft, exists ? &status : NULL, owner);
 }
 
 void file_draft_drop(struct file_draft *draft)
@@ -382,6 +397,30 @@ static int move_to_target(struct file_draft *draft, bool replacing)
 	return replacing ? replace(draft) : create_target(draft);
 }
 
+/*
+ * Gives a reused file the mode and group that a replacement would have. Both depend on the
+ * directory, so they are read from a temporary file. Returns false if none can be created.
+ */
+static bool reset_access(const struct file_draft *draft)
+{
+	struct file_draft model = {.target = draft->target, .fd = -1, .mode = draft->mode};
+	struct stat old, wanted;
+	const bool has_model = fstat(draft->fd, &old) == 0 &&
+			       open_temporary(&model, &old, NULL) == 0 &&
+			       fstat(model.fd, &wanted) == 0;
+
+	if (model.name)
+		unlink(model.name);
+	free(model.name);
+	file_close_quietly(model.fd);
+	if (!has_model)
+		return false;
+	/* The old group must not get the access that is meant for the new one. */
+	if (fchown(draft->fd, (uid_t)-1, wanted.st_gid) != 0)
+		wanted.st_mode &= ~(mode_t)S_IRWXG;
+	return fchmod(draft->fd, wanted.st_mode & ALLPERMS) == 0;
+}
+
 /* Makes the new contents visible at the target path. Returns 0, or -1 with errno set. */
 static int commit(struct file_draft *draft, bool replacing)
 {
@@ -397,7 +436,7 @@ static int commit(struct file_draft *draft, bool replacing)
 	}
 	if (draft->is_in_place) {
 		assert(replacing);
-		if (!(draft->mode & FILE_KEEP_ACCESS))
+		if (!(draft->mode & FILE_KEEP_ACCESS) && !(draft->is_reused && reset_access(draft)))
 			file_in_place_set_mode(draft->fd, draft->target, draft->mode);
 		return file_in_place_write(draft->fd, draft->pending.data, draft->pending.len);
 	}

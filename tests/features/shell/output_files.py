@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Tests how commands write their output files: in place or atomically, with which mode, and where not at all."""
 
+import fcntl
 import os
 import pathlib
 import shutil
@@ -38,7 +39,7 @@ class OutputFileTest(LabTest):
         self.estate.session(lab.LOGIN_ALICE, f"{aes} data", f"{aes} kek --attributes wrap=true",
                             "key generate-asymmetric-pair ec --curve secp256r1 --public-label public --private-label p")
 
-    def test_only_an_empty_file_is_written_in_place(self):
+    def test_an_open_file_has_the_latest_result(self):
         self.create_keys()
         for command, mode in IMITATIONS.items():
             with self.subTest(command), tempfile.NamedTemporaryFile(dir=self.estate.work) as file:
@@ -46,8 +47,30 @@ class OutputFileTest(LabTest):
                 self.shell(f"umask 027; {command} {file.name}")
                 self.assertTrue(file.read())
                 self.assertEqual(self.mode(file.name), mode)
-                self.shell(f"{command} {file.name}")
-                self.assertEqual(os.fstat(file.fileno()).st_nlink, 0)
+                os.pwrite(file.fileno(), b"stale" * 2000, 0)
+                os.chmod(file.name, 0o666)
+                self.shell(f"umask 027; {command} {file.name}")
+                result = os.pread(file.fileno(), 20000, 0)
+                self.assertEqual(result, self.estate.read(file.name))
+                self.assertNotIn(b"stale", result)
+                self.assertEqual(self.mode(file.name), mode)
+
+    def test_linked_files_and_configurations_are_replaced(self):
+        self.create_keys()
+        self.shell(f"echo old >file; ln file backup; {PUBLIC_KEY} file")
+        self.assertEqual(self.estate.read("backup"), b"old\n")
+        with open(self.estate.config_path(), "rb") as config:
+            self.shell("configure-cli --log-level debug")
+            self.assertEqual(os.fstat(config.fileno()).st_nlink, 0)
+
+    def test_a_lock_of_the_caller_does_not_block_the_command(self):
+        self.create_keys()
+        for lock in fcntl.flock, fcntl.lockf:
+            with self.subTest(lock), tempfile.NamedTemporaryFile(dir=self.estate.work) as file:
+                os.pwrite(file.fileno(), b"old", 0)
+                lock(file, fcntl.LOCK_EX)
+                self.shell(f"{PUBLIC_KEY} {file.name}")
+                self.assertIn(b"PUBLIC KEY", file.read())
 
     def test_snapshot_replaces_even_an_empty_file(self):
         with tempfile.NamedTemporaryFile(dir=self.estate.work) as file:

@@ -5,6 +5,7 @@
 #include "base/files.h"
 
 #include "base/error.h"
+#include "base/files/private.h"
 #include "files-fixture.h"
 
 #include <fcntl.h>
@@ -13,6 +14,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <time.h>
@@ -230,6 +232,84 @@ START_TEST(writers_do_not_disturb_each_other)
 }
 END_TEST
 
+static int reuse(const char *text, mode_t mode)
+{
+	struct error err = ERROR_INIT;
+
+	return file_write("a", text, strlen(text), mode | FILE_ALLOW_IN_PLACE, NULL, &err);
+}
+
+static struct stat status_of_a(void)
+{
+	struct stat status = {0};
+
+	ck_assert_int_eq(stat("a", &status), 0);
+	return status;
+}
+
+START_TEST(reused_file_gets_the_group_of_a_replacement)
+{
+	const gid_t team = 2000, outsiders = 2001;
+	ino_t inode;
+
+	if (chown(".", 0, team) != 0) {
+		puts("skipped: only root can choose any group");
+		return;
+	}
+	write_ok("a", "old");
+	inode = status_of_a().st_ino;
+	ck_assert_int_eq(chown("a", 0, outsiders), 0);
+	ck_assert_int_eq(reuse("public", 0644), 0);
+	ck_assert_uint_eq(status_of_a().st_gid, outsiders);
+	ck_assert_int_eq(chmod(".", 02770), 0);
+	ck_assert_int_eq(reuse("secret", 0600), 0);
+	ck_assert_uint_eq(status_of_a().st_gid, team);
+	ck_assert_uint_eq(status_of_a().st_mode & ALLPERMS, 0660);
+	ck_assert_uint_eq(status_of_a().st_ino, inode);
+	ck_assert_uint_eq(count_files(), 1);
+}
+END_TEST
+
+START_TEST(reused_file_is_unchanged_if_the_result_does_not_fit)
+{
+	struct rlimit before;
+	int rc;
+
+	write_ok("a", "old");
+	(void)signal(SIGXFSZ, SIG_IGN);
+	ck_assert_int_eq(getrlimit(RLIMIT_FSIZE, &before), 0);
+	/* Check records each assertion in a file, so the limit must end before the next one. */
+	(void)setrlimit(RLIMIT_FSIZE, &(struct rlimit){5, before.rlim_max});
+	rc = reuse("too long", 0600);
+	(void)setrlimit(RLIMIT_FSIZE, &before);
+	ck_assert_int_eq(rc, ERR_FILE_WRITE);
+	ck_assert_int_eq(status_of_a().st_size, 3);
+}
+END_TEST
+
+START_TEST(writers_of_a_reused_file_take_turns)
+{
+	int fd, status = -1;
+	pid_t pid;
+
+	write_ok("a", "old");
+	/* Imitate a writer that is between its write and its close. */
+	fd = file_in_place_open("a", true);
+	ck_assert_int_eq(file_in_place_write(fd, "first", 5), 0);
+	pid = fork();
+	if (pid == 0) {
+		close(fd);
+		_exit(reuse("the second", 0600) != 0);
+	}
+	(void)nanosleep(&(struct timespec){0, 100000000L}, NULL);
+	ck_assert_int_eq(status_of_a().st_size, 5);
+	close(fd);
+	ck_assert_int_eq(waitpid(pid, &status, 0), pid);
+	ck_assert_int_eq(status, 0);
+	ck_assert_int_eq(status_of_a().st_size, 10);
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("files-draft");
@@ -246,6 +326,9 @@ int main(void)
 	tcase_add_test(tests, only_abandoned_temporary_files_are_removed);
 	tcase_add_test(tests, next_write_cleans_up_after_a_killed_writer);
 	tcase_add_test(tests, writers_do_not_disturb_each_other);
+	tcase_add_test(tests, reused_file_gets_the_group_of_a_replacement);
+	tcase_add_test(tests, reused_file_is_unchanged_if_the_result_does_not_fit);
+	tcase_add_test(tests, writers_of_a_reused_file_take_turns);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }
