@@ -10,6 +10,7 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <termios.h>
 #include <unistd.h>
 
 struct plain {
@@ -34,8 +35,15 @@ static bool fill(struct plain *plain)
 {
 	ssize_t n;
 
-	if (isatty(plain->fd) && keyboard_wait(plain->fd) == 0)
-		return false;
+	if (isatty(plain->fd)) {
+		/*
+		 * In a pipeline, sudo starts us in the background, and forwards input only after we
+		 * stop with SIGTTIN or SIGTTOU. tcdrain() raises SIGTTOU, but poll() doesn't.
+		 */
+		(void)tcdrain(plain->fd);
+		if (keyboard_wait(plain->fd) == 0)
+			return false;
+	}
 	while ((n = read(plain->fd, plain->chunk, sizeof(plain->chunk))) < 0) {
 		if (errno == EAGAIN) {
 			wait_for_input(plain->fd);

@@ -8,6 +8,7 @@ because bash would hide a bug by restoring the terminal's mode itself.
 import os
 import pathlib
 import pty
+import re
 import signal
 import subprocess
 import termios
@@ -205,6 +206,16 @@ class JobControlTest(lab.LabTest):
             for _ in range(2):
                 self.type(self.launcher.format("interactive") + "\r", r"started\s*\n")
                 self.type("user list\r", SHELL)
+
+    def test_background_session_asks_for_the_terminal(self):
+        """In a pipeline, sudo forwards input only after the command has stopped for the terminal."""
+        with self.open_shell("sh start {} >log 2>&1 &"):
+            self.type(self.launcher.format("interactive") + " echo started=$!\r", r"started=\d+\s")
+            self.pid = int(re.search(r"started=(\d+)", self.terminal.everything)[1])
+            self.await_state("T")
+            self.type("fg\ruser list\rquit\r", "")
+            self.await_state("Z")
+            self.assertIn(b'"alice"', self.estate.read("log"))
 
     def test_piped_session_runs_to_its_end_without_a_reader(self):
         reader, writer = os.pipe()
