@@ -245,6 +245,8 @@ struct sign_parameters {
 	enum hash_function mgf;  /* rsa-pkcs-pss: the same as hash */
 	uint64_t salt_length;    /* rsa-pkcs-pss, in bytes */
 	size_t dropped;          /* bytes of data that is too long, which were only counted */
+	/* ecdsa: signing returns DER, and verifying also accepts DER, which zeros may follow */
+	bool uses_der;
 };
 
 /*

@@ -1,13 +1,11 @@
 #!/usr/bin/env python3
 """Tests key_mgmt_util against OpenSSL and cloudhsm-cli, and in other cases that a fixed transcript can't cover."""
 
-import base64
 import os
 import pty
 import re
 import subprocess
 
-import der
 import lab
 import recipes
 
@@ -207,12 +205,11 @@ class KmuTest(lab.LabTest):
             self.kmu(f"exportPubKey -k {public} -out ec.pem")
             self.assertIn(oid, self.openssl("pkey -pubin -in ec.pem -text"))
             self.kmu(f"sign -f message.txt -k {private} -m {number} -out ours")
-            raw = self.estate.read("ours")
-            halves = raw[:len(raw) // 2], raw[len(raw) // 2:]
-            self.estate.write("ours.der", der.sequence(*(der.number(int.from_bytes(half, "big")) for half in halves)))
-            self.openssl(f"dgst -{name} -verify ec.pem -signature ours.der message.txt")
-            self.cli(f"crypto verify ecdsa --key-filter key-reference={public:#x} --hash-function {name} "
-                     f"--data-path message.txt --signature {base64.b64encode(raw).decode()}")
+            self.openssl(f"dgst -{name} -verify ec.pem -signature ours message.txt")
+            signature = self.estate.read("ours")
+            for padding in b"", bytes(2):
+                self.estate.write("padded", signature + padding)
+                self.kmu(f"verify -f message.txt -k {public} -m {number} -s padded")
 
     def test_key_pair_export_and_import_round_trip(self):
         for line in ("genRSAKeyPair -m 2048 -e 65537", "genDSAKeyPair -m 2048", "genECCKeyPair -i 14"):

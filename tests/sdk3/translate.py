@@ -85,6 +85,14 @@ class TranslateTest(lab.LabTest):
                 sign = f"sign -f message -k {private} -m {number} -out s"
                 verify = f"verify -f message -k {public} -m {number} -s s"
                 self.old(sign)
+                for line in sign, verify:
+                    warnings = self.estate.run("localhsm", "translate", stdin=SINGLE + line).stderr
+                    self.assertEqual("DER" in warnings, number >= 15, warnings)
+                if number >= 15:
+                    # Convert the signature as 'crypto verify ecdsa --help' describes.
+                    parsed = self.estate.shell("openssl asn1parse -inform DER -in s").stdout
+                    numbers = re.findall(r"INTEGER +:(\w+)", parsed)
+                    self.estate.write("s", b"".join(int(each, 16).to_bytes(32, "big") for each in numbers))
                 self.new(verify)
                 self.estate.write("s", base64.b64decode(self.new(sign, status=1)["signature"]))
                 self.old(verify)

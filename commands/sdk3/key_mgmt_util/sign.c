@@ -58,6 +58,8 @@ static int read_request(const struct args *args, struct sign_parameters *paramet
 	    .hash = hash,
 	    .mgf = hash,
 	    .salt_length = digest_length(hash),
+	    /* Three signature files from a real cluster are DER, padded with zeros to 72 bytes. */
+	    .uses_der = true,
 	};
 	if (parameters->mechanism != SIGN_RSA_PKCS)
 		guess_record(GUESS_KMU_SIGNATURES);
@@ -101,7 +103,8 @@ static const struct option_spec sign_options[] = {
 const struct command kmu_sign = {
     .path = "sign",
     .summary = "Generates a signature",
-    .description = "Hashes a file, and signs the hash with an RSA or EC private key.",
+    .description = "Hashes a file, and signs the hash with an RSA or EC private key. An ECDSA "
+		   "signature is DER-encoded.",
     OPTIONS(sign_options),
     EXAMPLE("Sign with RSA key 9 and SHA-256", "sign -f message.txt -k 9 -m 1 -out message.sig"),
     .roles = KMU_CU,
@@ -142,7 +145,8 @@ static const struct option_spec verify_options[] = {
 const struct command kmu_verify = {
     .path = "verify",
     .summary = "Verifies a signature",
-    .description = "Checks the signature of a file with an RSA or EC public key.",
+    .description = "Checks the signature of a file with an RSA or EC public key. An ECDSA "
+		   "signature is DER-encoded, and can be padded with zeros.",
     OPTIONS(verify_options),
     EXAMPLE("Verify with RSA key 8 and SHA-256", "verify -f message.txt -s message.sig -k 8 -m 1"),
     .roles = KMU_CU,

@@ -222,7 +222,7 @@ int crypto_sign_with(const struct sign_parameters *parameters, EVP_PKEY *key, co
 	if (!made)
 		return error_raise(err, ERR_MEMORY);
 	rc = sign(parameters, key, data, len, made, &made_len, err);
-	if (rc == 0 && parameters->mechanism != SIGN_ECDSA)
+	if (rc == 0 && (parameters->mechanism != SIGN_ECDSA || parameters->uses_der))
 		bytes_append(signature, made, made_len);
 	else if (rc == 0 && !crypto_ecdsa_halves(made, made_len, half_width(key), signature))
 		rc = crypto_fail(err, "could not encode the signature");
@@ -285,6 +285,34 @@ static int verify_halves(const struct sign_parameters *parameters, EVP_PKEY *key
 	return rc;
 }
 
+/* Returns the length of the DER SEQUENCE in 'signature', or 0 if anything but zeros follows it. */
+static size_t unpadded_length(const unsigned char *signature, size_t len)
+{
+	size_t end;
+
+	if (len < 3 || signature[0] != DER_SEQUENCE)
+		return 0;
+	/* A P-521 signature has more than 127 bytes, so its length is in a separate byte. */
+	end = signature[1] == 0x81 ? 3U + signature[2] : 2U + signature[1];
+	while (len > end && signature[len - 1] == 0)
+		len--;
+	return len == end ? end : 0;
+}
+
+static int verify_ecdsa(const struct sign_parameters *parameters, EVP_PKEY *key, const void *data,
+    size_t data_len, const unsigned char *signature, size_t len, struct error *err)
+{
+	const size_t der_len = parameters->uses_der ? unpadded_length(signature, len) : 0;
+	struct error ignored = ERROR_INIT;
+
+	if (der_len == 0)
+		return verify_halves(parameters, key, data, data_len, signature, len, err);
+	/* A raw signature can start with the same bytes as DER. */
+	if (verify_halves(parameters, key, data, data_len, signature, len, &ignored) == 0)
+		return 0;
+	return verify(parameters, key, data, data_len, signature, der_len, err);
+}
+
 /* RFC 8017, 8.1.2 and 8.2.2, step 1, which OpenSSL leaves out for PSS. */
 static int check_rsa_length(const EVP_PKEY *key, size_t len, struct error *err)
 {
@@ -302,7 +330,7 @@ int crypto_verify_with(const struct sign_parameters *parameters, EVP_PKEY *key, 
 	if (rc != 0)
 		return rc;
 	return parameters->mechanism == SIGN_ECDSA
-		   ? verify_halves(parameters, key, data, len, claim, signature_len, err)
+		   ? verify_ecdsa(parameters, key, data, len, claim, signature_len, err)
 		   : verify(parameters, key, data, len, claim, signature_len, err);
 }
 

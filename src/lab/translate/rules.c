@@ -44,6 +44,12 @@ static const char no_import[] = "cloudhsm-cli cannot import a secret or private 
 static const char no_masking[] = "Use 'key replicate' to copy a key directly to a cloned cluster";
 static const char signature[] = "cloudhsm-cli prints the signature as base64 in its JSON output "
 				"instead of writing it to a file";
+static const char ecdsa_output[] =
+    "cloudhsm-cli prints the signature as base64 in its JSON output instead of writing it to a "
+    "file. The signature's format is raw r and s values, whereas key_mgmt_util writes DER";
+static const char ecdsa_input[] =
+    "cloudhsm-cli expects an ECDSA signature as raw r and s values, whereas key_mgmt_util uses "
+    "DER. To convert a DER signature, see 'crypto verify ecdsa --help'";
 static const char no_file[] = "cloudhsm-cli prints the key attributes in its JSON output instead "
 			      "of writing them to a file";
 static const char clones[] =
@@ -151,11 +157,15 @@ const struct rule translate_rules[] = {
 
     {KMU, "sign -f message -k 8 -m 6 -out signature", "m=5|6|7|8|9",
 	"crypto sign" SIGNED PSS "{out:}", signature, MANUAL},
+    {KMU, "sign -f message -k 8 -m 17 -out signature", "m=15|16|17|18|19",
+	"crypto sign" SIGNED "{out:}", ecdsa_output, MANUAL},
     {KMU, "sign -f message -k 8 -m 1 -out signature", "", "crypto sign" SIGNED "{out:}", signature,
 	MANUAL},
     {KMU, "verify -f message -s signature -k 7 -m 6", "m=5|6|7|8|9",
 	"crypto verify" SIGNED PSS " --signature-path {s}"},
-    {KMU, "verify -f message -s signature -k 7 -m 17", "",
+    {KMU, "verify -f message -s signature -k 7 -m 17", "m=15|16|17|18|19",
+	"crypto verify" SIGNED " --signature-path {s}", ecdsa_input},
+    {KMU, "verify -f message -s signature -k 7 -m 1", "",
 	"crypto verify" SIGNED " --signature-path {s}"},
 
     {KMU, "findKey -u 4", "u", NULL,

@@ -211,6 +211,45 @@ START_TEST(many_keys_in_turn)
 }
 END_TEST
 
+/* This key was computed from the signature, in which r resembles a DER header and s ends in 0. */
+#define SPKI_AMBIGUOUS \
+	"3056301006072a8648ce3d020106052b8104000a03420004" \
+	"769966b67279cf89172aa9519944199621fae5b65c0a5fb36bec34e366f4ac9f" \
+	"aa3e715136c01c368935d82f77dbf821a82062e7e9e840401159b4b04fcbe143"
+#define R_LIKE_DER "303e000000000000000000000000000000000000000000000000000000000001"
+#define S_LIKE_PADDING "1100000000000000000000000000000000000000000000000000000000000000"
+#define AMBIGUOUS_DER "30440220" R_LIKE_DER "0220" S_LIKE_PADDING
+
+static const struct {
+	const char *signature;
+	int rc;
+} der_cases[] = {
+    {AMBIGUOUS_DER, 0},
+    {AMBIGUOUS_DER "0000", 0},
+    {R_LIKE_DER S_LIKE_PADDING, 0},
+    {AMBIGUOUS_DER "0100", ERR_SIGNATURE},
+    {"30440220" R_LIKE_DER "022011", ERR_SIGNATURE},
+    {"30440220" R_LIKE_DER "0220" R_LIKE_DER, ERR_SIGNATURE},
+    {"3081", ERR_SIGNATURE},
+};
+
+START_TEST(der_padded_and_raw_signatures_are_told_apart)
+{
+	const struct sign_parameters parameters = {
+	    .mechanism = SIGN_ECDSA, .hash = HASH_SHA256, .uses_der = true};
+	struct bytes spki = BYTES_INIT, signature = BYTES_INIT;
+	struct error err = ERROR_INIT;
+
+	append_hex(&spki, SPKI_AMBIGUOUS);
+	append_hex(&signature, der_cases[_i].signature);
+	ck_assert_int_eq(crypto_verify(&parameters, spki.data, spki.len, "123400", 6,
+			     signature.data, signature.len, &err),
+	    der_cases[_i].rc);
+	bytes_done(&spki);
+	bytes_done(&signature);
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("crypto-sign-ecdsa");
@@ -221,6 +260,8 @@ int main(void)
 	tcase_add_loop_test(tests, ecdsa_numbers_are_refused, 0, ARRAY_LENGTH(no_ecdsa_signatures));
 	tcase_add_loop_test(tests, only_exact_der_is_decoded, 0, ARRAY_LENGTH(encodings));
 	tcase_add_loop_test(tests, ecdsa_round_trips, 0, ARRAY_LENGTH(curves));
+	tcase_add_loop_test(
+	    tests, der_padded_and_raw_signatures_are_told_apart, 0, ARRAY_LENGTH(der_cases));
 	tcase_add_test(tests, many_keys_in_turn);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
