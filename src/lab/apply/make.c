@@ -5,6 +5,7 @@
 #include "lab/apply/make.h"
 
 #include "base/error.h"
+#include "base/ports.h"
 #include "lab/apply/client-config.h"
 #include "lab/apply/clone.h"
 #include "lab/apply/find.h"
@@ -119,13 +120,19 @@ static bool repairs_admin(const struct declared_cluster *cluster)
 static int ensure_cluster(
     const struct apply_job *job, struct declared_cluster *cluster, struct error *err)
 {
-	enum lab_action action = cluster->unfinished_id[0] != '\0' ? LAB_REMADE : LAB_CREATED;
-	bool is_reconfigured = false;
 	const int rc = cluster->is_there ? apply_add_hsms(job, cluster, err)
 					 : create_cluster(job, cluster, err);
 
-	if (rc != 0)
-		return rc;
+	return rc == 0 ? ports_check_interrupt(job->lab->ports, err) : rc;
+}
+
+/* Updates the libraries' configuration files for a cluster, and adds the cluster to the report. */
+static int configure_clients(
+    const struct apply_job *job, struct declared_cluster *cluster, struct error *err)
+{
+	enum lab_action action = cluster->unfinished_id[0] != '\0' ? LAB_REMADE : LAB_CREATED;
+	bool is_reconfigured = false;
+
 	if (apply_configure_libraries(job, cluster, &is_reconfigured, err) != 0)
 		return place_blame(&cluster->place, NULL, err);
 	if (apply_set_certificate_storage(job, cluster, &is_reconfigured, err) != 0)
@@ -355,6 +362,9 @@ int apply_make(const struct apply_job *job, struct error *err)
 		rc = remove_unfinished(job, err);
 	for (size_t i = 0; rc == 0 && i < plan->n_clusters; i++)
 		rc = ensure_cluster(job, &plan->clusters[i], err);
+	/* Clients are matched with clusters by address, so all clusters must exist first. */
+	for (size_t i = 0; rc == 0 && i < plan->n_clusters; i++)
+		rc = configure_clients(job, &plan->clusters[i], err);
 	if (rc == 0)
 		rc = client_new(estate_store(lab->estate), lab->config, lab->ports, &client, err);
 	for (size_t i = 0; rc == 0 && i < plan->n_clusters; i++)

@@ -259,6 +259,21 @@ class CertificateStorageTest(ApplyTest):
         self.assertEqual(self.apply(enabled), (0, 1, 1))
         self.assertTrue(self.can_store_certificate())
 
+    def test_sdk3_tools_keep_their_cluster_in_a_rebuilt_estate(self):
+        clusters = (cluster(fields={"certificate-storage": True, "users": []}),
+                    cluster(fields={"name": "old", "hsm-type": "hsm1.medium"}))
+        self.apply(*clusters)
+        self.estate.shell("""
+            address() {
+                localhsm cloudhsmv2 describe-clusters --output text --query "Clusters[?HsmType=='$1'].Hsms[0].EniIp"
+            }
+            configure-pkcs11 -a "$(address hsm2m.medium)"
+            configure -a "$(address hsm1.medium)"
+            localhsm destroy --yes
+            localhsm set password-cost fast""")
+        self.assertEqual(self.apply(*clusters), (3, 0, 0))
+        self.assertIn("alice", self.estate.shell("key_mgmt_util singlecmd listUsers").stdout)
+
 
 if __name__ == "__main__":
     lab.main()
