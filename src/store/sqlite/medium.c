@@ -22,7 +22,8 @@ enum medium sqlite_medium_of(const struct sqlite_db *db)
 /* Opens the main database file as immutable, which makes SQLite ignore the WAL and skip locking. */
 static int open_immutable(struct sqlite_db *db)
 {
-	static const char reserved[] = "%?#";
+	/* Slashes are escaped too, because SQLite reads a leading "//" as the start of a host. */
+	static const char reserved[] = "%?#/";
 	struct bytes uri = BYTES_INIT;
 	int result = SQLITE_NOMEM;
 

@@ -4,12 +4,14 @@
 Each container is simulated by a set of Linux namespaces with its own user and mount path.
 """
 
+import contextlib
 import json
 import os
 import pathlib
 import re
 import shlex
 import shutil
+import sqlite3
 import subprocess
 import sys
 import time
@@ -81,6 +83,14 @@ class VolumeTest(LabTest):
         self.estate.shell(f"mv engine/volume/estate {home}")
         used = self.container(MEMBER, "hsm", f"{USE} >&2; localhsm join", mode="ro", LOCALHSM_HOME=home)
         self.assertFalse(used.data["changed"])
+
+    def test_a_read_only_estate_whose_path_starts_with_two_slashes(self):
+        self.make_cluster()
+        # Without a write-ahead log, the database is opened through a URI.
+        with contextlib.closing(sqlite3.connect(f"{self.root}/engine/volume/estate/estate.db")) as database:
+            database.execute("PRAGMA wal_checkpoint")
+        self.container(OWNER, "hsm", "test ! -e hsm/estate/estate.db-wal; localhsm status", mode="ro",
+                       LOCALHSM_HOME=f"/{self.root}/hsm/estate")
 
     def repair(self, user, cause, **more):
         """Returns the command that 'localhsm doctor' suggests when the user can't access the estate."""
