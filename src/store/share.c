@@ -17,7 +17,7 @@
 #include <unistd.h>
 
 /*
- * A slot that no process ever locks. PostgreSQL's slots are odd, and SQLite's are at least 2^50.
+ * A slot that no process ever takes. PostgreSQL's slots are odd, and SQLite's are at least 2^50.
  * Zero wouldn't do, because it is the slot of every process that hasn't logged in.
  */
 #define UNUSED_SLOT (INT64_C(1) << 49)

@@ -1,5 +1,6 @@
 """Tests shared databases with unusual libpq environment variables, server settings, roles, and encodings."""
 
+import fcntl
 import os
 import pathlib
 import socket
@@ -250,6 +251,14 @@ class EnvironmentTest(SharedTest):
         shared = Team(self.lab).share(self.address(), original.path("busy"))
         shared.lab_command("snapshot", "save", "again")
         local = self.team.host(shared.path("again"))
+        # An open session keeps the log in use. Otherwise, the next command would wait for the lock to recover it.
+        self.keep(LiveSession(local)).must("user list")
+        with open(local.database(), "r+b") as database:
+            # Every writer locks this byte, whose offset is also the slot of an ended login.
+            fcntl.lockf(database, fcntl.LOCK_EX, 1, 1 << 49)
+            metrics = local.run("localhsm", "metrics", check=True).stdout
+        self.assertEqual({line.split()[-1] for line in metrics.splitlines() if line.startswith("HsmSessionCount")},
+                         {"0"})
         original.lab_command("snapshot", "load", "busy", "--replace")
         for host in shared, local, original:
             host.ask("user", "delete", "--username", "alice", "--role", "crypto-user", as_user=ADMIN)

@@ -45,7 +45,9 @@ int sqlite_slot_alive(struct db *handle, int64_t slot, bool *alive, struct error
 {
 	struct sqlite_db *db = sqlite_of(handle);
 
+	/* An ended login's slot is below SLOT_BASE, where locks have other purposes. */
 	*alive = slot == handle->slot ||
-		 lock_range_test(descriptor_fd(db->vfs.database), slot, 1) != F_UNLCK;
+		 (slot >= SLOT_BASE &&
+		     lock_range_test(descriptor_fd(db->vfs.database), slot, 1) != F_UNLCK);
 	return 0;
 }
