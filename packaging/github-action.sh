@@ -22,6 +22,27 @@ as_root() {
 	fi
 }
 
+# run_apt ARGUMENT...: runs apt-get as root, and retries while another process holds one of apt's locks. All calls share
+# one time limit. apt's own option, DPkg::Lock::Timeout, doesn't apply to 'update'. scripts/deps has the same function.
+seconds_waited=0
+run_apt() {
+	while :; do
+		status=0
+		# apt translates its messages, so select English.
+		errors=$(as_root env LC_ALL=C DEBIAN_FRONTEND=noninteractive apt-get -qq "$@" 2>&1 >&3 3>&-) || status=$?
+		case $status:$errors in
+		0:*) break ;;
+		*'Could not get lock'*) [ $seconds_waited -lt 300 ] || break ;;
+		*) break ;;
+		esac
+		[ $seconds_waited -gt 0 ] || echo "Another process holds apt's lock. Waiting up to five minutes for it..." >&2
+		sleep 5
+		seconds_waited=$((seconds_waited + 5))
+	done 3>&2
+	[ -z "$errors" ] || printf '%s\n' "$errors" >&2
+	return "$status"
+}
+
 # GitHub downloads an action without its Git history, and a branch or tag can move, so hash the files.
 source_hash() (
 	cd "$root"
@@ -60,8 +81,8 @@ install_package() {
 	set -- "$directory"/localhsm_*.deb
 	[ -f "$1" ] ||
 		fail "The cache entry doesn't contain a localhsm package. Delete the entry, or set the 'cache' input to false."
-	as_root apt-get -qq update
-	as_root env DEBIAN_FRONTEND=noninteractive apt-get -qq install --yes --reinstall "$1"
+	run_apt update
+	run_apt install --yes --reinstall "$1"
 }
 
 case $#${1-} in

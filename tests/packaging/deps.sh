@@ -89,6 +89,27 @@ for status in 0 100; do
 	END
 done
 
+# This apt-get fails with the message in the file 'update' or 'install'. Each sleep adds its seconds to the file 'slept'.
+tool apt-get "[ -e '$lab/'\"\$2\" ] || exit 0; [ \"\$LC_ALL\" != C ] || sed '' '$lab/'\"\$2\" >&2; exit 100"
+tool sleep "echo \"+\$1\" >>'$lab/slept'"
+echo 'E: Could not get lock /var/lib/apt/lists/lock' | tee "$lab/update" >"$lab/install"
+says 1 "Another process holds apt's lock" 'E: Could not get lock'
+[ $(($(<"$lab/slept"))) = 300 ]
+
+# Other errors aren't retried.
+rm "$lab/slept"
+echo 'E: Failed to fetch' | tee "$lab/update" >"$lab/install"
+says 1 'E: Failed to fetch'
+[ ! -e "$lab/slept" ]
+
+# Each command runs again after its lock is released.
+echo 'E: Could not get lock /var/lib/dpkg/lock-frontend' | tee "$lab/update" >"$lab/install"
+tool apt-get "[ ! -e '$lab/'\"\$2\" ] || { sed '' '$lab/'\"\$2\" >&2; $(type -P rm) '$lab/'\"\$2\"; exit 100; }
+	[ \"\$2\" != install ] || $(type -P cp) '$lab/new/ninja' '$lab/bin'"
+says 0 "Another process holds apt's lock"
+[ "$(wc -l <"$lab/slept")" = 2 ]
+[ ! -s "$lab/out" ]
+
 # This apt-get logs its updates and installations, and rejects any request for a package in the file 'unavailable'.
 cat >"$lab/bin/apt-get" <<END
 #!/bin/sh

@@ -120,6 +120,21 @@ class ActionTest(ScriptTest):
         self.run_step(ACTION, "Install the package")
         self.assertEqual(self.calls(), installation)
 
+    def test_installation_waits_only_for_a_lock(self):
+        self.identify()
+        self.run_step(ACTION, "Build the package")
+        self.write_script("bin/sleep", RECORD)
+        self.write_script("bin/apt-get", '[ ! -e "$TMPDIR/$2" ] || exit 0; touch "$TMPDIR/$2"; '
+                                         'echo "E: $ERROR" >&2; exit 100')
+        output = self.run_step(ACTION, "Install the package", ERROR="Could not get lock")
+        self.assertEqual(output.count("Another process holds apt's lock"), 1)
+        self.assertEqual(self.calls().count("sleep 5"), 2)
+
+        self.write_script("bin/apt-get", 'echo "E: $ERROR" >&2; exit 100')
+        for error, seconds in ("Could not get lock", 300), ("Failed to fetch", 0):
+            self.assertIn(error, self.run_step(ACTION, "Install the package", status=100, ERROR=error))
+            self.assertEqual(5 * self.calls().count("sleep 5"), seconds)
+
     def test_cache_key_depends_on_the_source_and_the_architecture(self):
         keys = [self.identify()["key"]]
         (self.source / "build").mkdir()
