@@ -15,7 +15,7 @@
 extern const struct mistake mistakes[MISTAKES];
 
 /* The man page sections that aren't generated from the command table. */
-#define MANUAL_SECTIONS 10
+#define MANUAL_SECTIONS 11
 extern const struct manual_section manual_sections[MANUAL_SECTIONS];
 
 #endif

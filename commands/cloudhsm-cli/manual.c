@@ -89,6 +89,46 @@ static const char line_editing[] =
     "from bash: backward-word, forward-word, backward-kill-word, kill-word, kill-line, "
     "unix-line-discard, unix-word-rubout, delete-char, and yank. The editor can't be turned off.";
 
+static const char session_input[] =
+    "This section also applies to key_mgmt_util, cloudhsm_mgmt_util, lunash, and the prompts of "
+    "all programs. Input is always read as UTF-8, even with LANG=C, and a command that isn't valid "
+    "UTF-8 is rejected.\n\n"
+    "## Pasted text\n\nA pasted tab is treated as a space, and doesn't trigger completion. A "
+    "terminal delivers a pasted CR LF as two line breaks, so the session ignores the second one. "
+    "If a command asks a question or prompts for a password, it reads the answer from the next "
+    "pasted line. To continue a command on the next line, end the line with a backslash. Don't "
+    "type a space after the backslash.\n\n"
+    "Text from a document can contain nonbreaking spaces, byte order marks, curly quotes, "
+    "typographic dashes, or control characters. The session treats them as part of the command, "
+    "and doesn't convert them to ASCII. If the command fails, a note on standard error identifies "
+    "the unusual character. The summary of 'localhsm run' repeats the note.\n\n"
+    "Backspace, the cursor keys, Ctrl-C, Ctrl-D, Ctrl-R, Ctrl-U, Ctrl-V, Ctrl-W, and Ctrl-Z act as "
+    "keystrokes even when you paste them. If your terminal is in bracketed paste mode, only "
+    "Ctrl-C does. localhsm doesn't turn on that mode itself.\n\n"
+    "## Files from Windows\n\nA session's script can have CR LF line endings. If the input isn't a "
+    "terminal, the session also skips a UTF-8 byte order mark at its start. AWS might not skip "
+    "the mark, so in strict mode, the first command fails. A script in UTF-16 is always rejected, "
+    "so save it as UTF-8.\n\n"
+    "A shell keeps a file's carriage return and byte order mark, as in CLOUDHSM_PIN=alice:$(cat "
+    "secret). localhsm doesn't trim credentials, because AWS isn't known to trim them. If a login "
+    "fails, the hint names a carriage return, a line feed, or a byte order mark at either end of "
+    "the username or password. A command that sets such a password succeeds, with a similar "
+    "hint.\n\n"
+    "## Limits\n\nIn cloudhsm-cli, a command can be up to 64 MiB long, including its continuation "
+    "lines. In the other programs, including ckdemo and cmu, the limit is 262,144 bytes. At a "
+    "prompt without line editing, such as a password prompt, the limit is 4,094 bytes. A longer "
+    "command ends the session with exit status 1.\n\n"
+    "## Ctrl-C\n\nIn a session on a terminal, Ctrl-C cancels the current line, prompt, or waiting "
+    "command, and the session continues. However, Ctrl-C doesn't cancel a command that is reading "
+    "a pipe.\n\n"
+    "Ctrl-C terminates a single command, and a session that reads from a pipe or here-document. "
+    "The program restores your terminal settings before it exits, and the SIGINT signal also stops "
+    "the calling script. If you interrupt 'localhsm up', 'apply', 'twin', or 'snapshot load', the "
+    "command reports how much of its work it finished.\n\n"
+    "If you record a session with '| tee', Ctrl-C can end tee. A session that reads from a "
+    "terminal ends with exit status 1 when no program is reading its output. A piped session still "
+    "runs to the end of its input.";
+
 static const char key_filters[] =
     "A filter option selects keys by one or more conditions, all of which must match. Each "
     "condition has one of these forms:\n\n"
@@ -110,7 +150,7 @@ static const char key_attributes[] =
     "You can specify an attribute as <KEY_ATTRIBUTE>=<VALUE> when you create a key, or change it "
     "later with 'key set-attribute'. Only the key's owner can change its attributes. Unless noted "
     "otherwise, each attribute in this list is a Boolean that defaults to false and can be changed "
-    "at any time.\n\n"
+    "at any time.\n\n## Type and identity\n\n"
     "key-type, class, curve, mldsa-algorithm, modulus-size-bits, public-exponent\tThese read-only "
     "attributes are determined by the command that creates the key.\n"
     "check-value, ec-point, key-length-bytes, modulus\tThese read-only attributes are calculated "
@@ -119,14 +159,15 @@ static const char key_attributes[] =
     "label\tThe key's name, which has " KEY_LABEL_TEXT ". Specify it with a label option, such as "
     "--label, when you create the key. You can change the label later.\n"
     "id\tAn identifier in hexadecimal, such as 0x01. The default is empty. On hsm1.medium, you "
-    "can't change the identifier after the key is created.\n"
+    "can't change the identifier after the key is created.\n\n## Permitted operations\n\n"
     "encrypt, decrypt\tWhether applications can use the key to encrypt or decrypt data.\n"
     "derive\tWhether applications can derive other keys from the key. On hsm1.medium, you can't "
     "change this attribute for an RSA key.\n"
     "sign, verify\tWhether the key can create or verify signatures. The default is true for secret "
     "keys.\n"
     "wrap\tWhether the key can wrap other keys. Private keys can't be used for wrapping.\n"
-    "unwrap\tWhether the key can unwrap other keys. Public keys can't be used for unwrapping.\n"
+    "unwrap\tWhether the key can unwrap other keys. Public keys can't be used for unwrapping.\n\n"
+    "## Protection and lifetime\n\n"
     "extractable\tWhether the key can be exported by wrapping it. The default is true. You can "
     "change the value from true to false, but never back. On hsm1.medium, you can't change this "
     "attribute at all.\n"
@@ -145,7 +186,7 @@ static const char key_attributes[] =
     "attribute after the key is created.\n"
     "destroyable\tWhether the key can be deleted. The default is true.\n"
     "modifiable\tWhether the key's attributes can be changed. The default is true. After you "
-    "change it to false, you can't change it back.\n"
+    "change it to false, you can't change it back.\n\n## Wrapping restrictions\n\n"
     "trusted\tWhether the key can wrap keys that have wrap-with-trusted=true. Only an admin can "
     "set this attribute, after the key is created. Admins can't change any other attribute.\n"
     "wrap-with-trusted\tWhether the key can be wrapped only with a trusted key. You can change the "
@@ -158,7 +199,7 @@ static const char key_attributes[] =
 static const char client_sdk_3[] =
     "The Client SDK 3 tools, cloudhsm_mgmt_util and key_mgmt_util, work only with hsm1.medium. The "
     "following list shows the cloudhsm-cli replacement for each of their commands. To convert a "
-    "whole script, use 'localhsm translate'.\n\n"
+    "whole script, use 'localhsm translate'.\n\n## Logins and users\n\n"
     "loginHSM\tUse 'login' in an interactive session. For single commands, set CLOUDHSM_ROLE and "
     "CLOUDHSM_PIN.\n"
     "logoutHSM\tlogout\n"
@@ -166,7 +207,7 @@ static const char client_sdk_3[] =
     "listUsers\tuser list\n"
     "createUser\tuser create\n"
     "deleteUser\tuser delete\n"
-    "changePswd\tuser change-password\n"
+    "changePswd\tuser change-password\n\n## Managing keys\n\n"
     "genSymKey\tUse 'key generate-symmetric aes' for -t 31, and 'key generate-symmetric "
     "generic-secret' for -t 16. cloudhsm-cli can't generate 3DES keys (-t 21), but you can import "
     "them with 'key unwrap' and --key-type-class des3.\n"
@@ -177,7 +218,7 @@ static const char client_sdk_3[] =
     "getAttribute, getKeyInfo\tkey list --verbose\n"
     "setAttribute\tkey set-attribute\n"
     "shareKey\tkey share, key unshare\n"
-    "deleteKey\tkey delete\n"
+    "deleteKey\tkey delete\n\n## Transferring and using keys\n\n"
     "wrapKey, unWrapKey\tUse 'key wrap' and 'key unwrap', and replace -m with a subcommand. "
     "Mechanism 4 is aes-pkcs5-pad, 5 is aes-no-pad, 6 is aes-zero-pad, 7 is rsa-aes, 8 is "
     "rsa-oaep, 10 is aes-gcm, 11 is cloudhsm-aes-gcm, and 12 is rsa-pkcs. Replace -t with "
@@ -192,7 +233,8 @@ static const char client_sdk_3[] =
     "importPubKey\tkey import pem\n"
     "getCaviumPrivKey\tkey generate-file --encoding reference-pem\n"
     "sign, verify\tUse 'crypto sign' and 'crypto verify', and replace -m with a subcommand. "
-    "Mechanisms 0 to 4 are rsa-pkcs, 5 to 9 are rsa-pkcs-pss, and 15 to 19 are ecdsa.\n"
+    "Mechanisms 0 to 4 are rsa-pkcs, 5 to 9 are rsa-pkcs-pss, and 15 to 19 are ecdsa. An ECDSA "
+    "signature consists of raw r and s values instead of DER.\n"
     "extractMaskedObject, insertMaskedObject, syncKey\tkey replicate";
 
 static const char examples[] =
@@ -225,7 +267,7 @@ static const char caveats[] =
     "alternative spellings such as --mgf sha256, the program's name at the start of an interactive "
     "command, and files in unusual encodings. The program logs each such case. To reject this "
     "input instead, run 'localhsm set strict on'. For the complete list, see "
-    "localhsm-fidelity(7).\n\n"
+    "localhsm-fidelity(7).\n\n## Guesses\n\n"
     "Where AWS doesn't document its behavior, localhsm makes the following guesses:";
 
 const struct manual_section manual_sections[MANUAL_SECTIONS] = {
@@ -233,6 +275,7 @@ const struct manual_section manual_sections[MANUAL_SECTIONS] = {
     {"ENVIRONMENT", environment},
     {"FILES", files},
     {"LINE EDITING", line_editing},
+    {"SESSION INPUT", session_input},
     {"KEY FILTERS", key_filters},
     {"KEY ATTRIBUTES", key_attributes},
     {"CLIENT SDK 3", client_sdk_3},
