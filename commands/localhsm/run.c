@@ -27,6 +27,7 @@
 #include "localhsm/waits.h"
 #include "localhsm/wrong-region.h"
 
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -456,6 +457,7 @@ static void summarize(struct run *run)
 {
 	const int threshold = args_choice(run->args, OPT_FAIL_ON);
 	struct run_summary summary = {.has_failed = run->child.status != 0,
+	    .is_canceled = run->child.exit_request == SIGINT,
 	    .fails_on_warning = threshold == FAIL_ON_WARNING || threshold == FAIL_ON_ANY,
 	    .fails_on_error = threshold == FAIL_ON_ANY,
 	    .print = print_line,

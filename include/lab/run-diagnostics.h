@@ -32,6 +32,7 @@ typedef void run_print_fn(void *context, const char *label, const char *text);
 struct run_summary {
 	/* If false, only the errors and notes that are mistakes are shown. Tests cause the rest. */
 	bool has_failed;
+	bool is_canceled;      /* True after Ctrl-C, which no routine note can explain. */
 	bool fails_on_warning; /* If true, suppressed warnings are mentioned. */
 	bool fails_on_error;   /* If true, every error is shown, even if the command succeeded. */
 	bool is_turned_off[RISK_COUNT];

@@ -424,6 +424,8 @@ static void choose_all(struct summary *summary)
 		remove_if(errors, is_withdrawn);
 		remove_if(notes, is_routine);
 	}
+	if (summary->request->is_canceled)
+		remove_if(notes, is_routine);
 	rank_errors(errors);
 	array_sort(errors->items, errors->count, sizeof(*errors->items), most_important_first);
 	choose(errors, DIAGNOSTIC_SECONDARY_ERROR, SECONDARY_ERRORS_RESERVED);

@@ -304,6 +304,13 @@ class ScriptsTest(LabTest):
     def test_an_interruption_is_not_blamed_on_a_missing_wait(self):
         self.assertEqual("", self.summary(CREATE_HSM + "kill $PPID; sleep 0.2", "--lag", "short", *TEMPORARY))
 
+    def test_ctrl_c_hides_routine_notes_but_not_errors(self):
+        self.estate.cli(*GENERATE.split(), "orders", as_user=ALICE)
+        script = "cloudhsm-cli key list --filter attr.label=Orders; cloudhsm-cli key delete --filter attr.label=none\n"
+        for name, has_note in ("INT", False), ("TERM", True):
+            summary = self.summary(f"trap : {name}; {script}kill -{name} $PPID; sleep 0.2")
+            self.assertEqual(("key delete" in summary, "Orders" in summary), (True, has_note), summary)
+
     def test_lag_implies_a_temporary_estate(self):
         self.assertIn("new, empty estate", self.summary("", "--lag", "realistic", status=0))
 
