@@ -100,9 +100,10 @@ struct drill_differences {
 	size_t count;
 };
 
-/* The names under which key wrap (export) requests and key deletion requests are recorded. */
+/* The names of the requests that wrap (export) a key, delete a key, and delete an HSM. */
 #define DRILL_WRAP "key-wrap"
 #define DRILL_DELETE "key-delete"
+#define DRILL_DELETE_HSM "DeleteHsm"
 
 /* One request that the tested command sent in the baseline run. */
 struct drill_change {
@@ -200,14 +201,24 @@ struct drill_step {
 	int64_t entry; /* The command's entry in the journal, or 0. */
 };
 
+/* A list of names, such as the names of users, clusters, or files. */
+struct drill_names {
+	const char **items;
+	size_t count;
+};
+/* Adds a copy of 'name' to the list, unless the list already has that name. */
+void drill_names_add(struct pool *pool, struct drill_names *names, const char *name);
+/* Appends the first few paths, escaped and separated by commas, and the number of other paths. */
+void drill_append_paths(const struct drill_names *paths, struct bytes *out);
+
 /*
  * Compares the requests of all of a trial's runs with those of the baseline. Changes are counted by
  * their type, and only if they took effect.
  */
 struct drill_work {
-	bool was_target_applied; /* True if the request that received the fault took effect. */
-	bool lacks_change;       /* True if the trial made fewer changes of some type. */
-	bool has_extra_change;   /* True if the trial made more changes of some type. */
+	bool was_target_applied;    /* True if the request that received the fault took effect. */
+	struct drill_names missing; /* The types of which the trial made fewer changes. */
+	bool has_extra_change;      /* True if the trial made more changes of some type. */
 	/* True if the last run attempted a change that was rejected without a fault. */
 	bool has_rejection;
 	bool lacks_copy; /* True if the command wrapped, unwrapped, or replicated fewer keys. */
@@ -304,6 +315,11 @@ bool drill_has_damage(const struct drill_trial *trial);
 bool drill_locks_user(const struct drill_trial *trial);
 bool drill_has_timeout(const struct drill_trial *trial);
 /*
+ * Returns true if the trial's result is 'same' or 'recovered', although it made fewer changes of
+ * some type than the baseline. This is only a warning, because a step can be optional.
+ */
+bool drill_misses_change(const struct drill_trial *trial);
+/*
  * Returns the severity of a trial's result, for comparison with the --fail-on threshold. The
  * severity is normally trial->verdict. There is one exception: if a DRILL_STUCK command timed out,
  * damaged a resource, lacked a wait, or never recovered, the function returns DRILL_SILENT.
@@ -311,16 +327,6 @@ bool drill_has_timeout(const struct drill_trial *trial);
  * Failed requests in the scenario 'load' are as severe as DRILL_SILENT, too.
  */
 enum drill_verdict drill_severity(const struct drill_trial *trial);
-
-/* A list of names, such as the names of users, clusters, or files. */
-struct drill_names {
-	const char **items;
-	size_t count;
-};
-/* Adds a copy of 'name' to the list, unless the list already has that name. */
-void drill_names_add(struct pool *pool, struct drill_names *names, const char *name);
-/* Appends the first few paths, escaped and separated by commas, and the number of other paths. */
-void drill_append_paths(const struct drill_names *paths, struct bytes *out);
 
 /* Says how to test a service. */
 struct drill_service {
@@ -378,6 +384,8 @@ struct drill {
 	 * run. These lockouts are assumed to be intentional.
 	 */
 	struct drill_names locked_clusters;
+	/* True if the baseline deletes HSMs, and ends with a cluster that has none. */
+	bool has_empty_cluster;
 	/* The calls and commands in the baseline whose requests the drill can't inject faults into.
 	 */
 	struct drill_names untested;

@@ -294,7 +294,12 @@ static void compare_work(const struct setup *setup, struct drill_trial *trial)
 					 tallies_get(&setup->changes, step->kind))
 			n_expected++;
 	}
-	work->lacks_change = n_expected < setup->changes.total;
+	for (size_t i = 0; i < setup->changes.count; i++) {
+		const struct tally *expected = &setup->changes.items[i];
+
+		if (tallies_get(&made, expected->text) < expected->count)
+			drill_names_add(setup->pool, &work->missing, expected->text);
+	}
 	work->has_extra_change = n_expected < made.total;
 }
 

@@ -72,6 +72,12 @@ bool drill_has_timeout(const struct drill_trial *trial)
 	return false;
 }
 
+bool drill_misses_change(const struct drill_trial *trial)
+{
+	return trial->verdict <= DRILL_RECOVERED && trial->was_injected &&
+	       trial->work.missing.count > 0;
+}
+
 enum drill_verdict drill_severity(const struct drill_trial *trial)
 {
 	const bool stays_down =

@@ -49,6 +49,7 @@ sources = files(
   'service/scenario.c',
   'service/supervisor.c',
   'service/trials.c',
+  'state/backups.c',
   'state/compare.c',
   'state/item.c',
   'state/names.c',

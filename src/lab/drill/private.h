@@ -216,7 +216,10 @@ MUST_CHECK int trial_open_estate(
 /* Reads the final state of a trial. The caller must free *state with drill_state_free(). */
 MUST_CHECK int trial_read_state(
     const struct setup *setup, size_t number, struct drill_state **state, struct error *err);
-/* Advances a trial's simulated clock, and runs the background operations that become due. */
+/*
+ * Advances a trial's simulated clock, and runs the background operations that become due. Daily
+ * backups are postponed by the same time.
+ */
 MUST_CHECK int trial_advance_clock(
     const struct setup *setup, size_t number, unsigned minutes, struct error *err);
 /*

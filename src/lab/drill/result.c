@@ -64,12 +64,16 @@ static void transfer_result(struct channel *channel, struct drill_trial *trial)
 	TRANSFER(channel, trial->continued_after_fault);
 	TRANSFER(channel, trial->had_pending_work);
 	TRANSFER(channel, trial->library);
-	TRANSFER(channel, trial->work);
 	TRANSFER(channel, trial->guesses);
 	transfer_text(channel, &trial->command);
 	transfer_text(channel, &trial->pending);
 	transfer_text(channel, &trial->last_asynchronous_call);
 	transfer_text(channel, &trial->early_deletion);
+
+	TRANSFER(channel, trial->work);
+	TRANSFER_ARRAY(channel, trial->work.missing.items, trial->work.missing.count);
+	for (size_t i = 0; i < trial->work.missing.count; i++)
+		transfer_text(channel, &trial->work.missing.items[i]);
 
 	TRANSFER(channel, trial->lapse);
 	transfer_text(channel, &trial->lapse.program);

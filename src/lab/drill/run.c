@@ -376,6 +376,9 @@ int drill_run(const struct drill_request *request, struct drill *drill, struct b
 	drill->has_lag = setup.has_lag;
 	drill->untraced_users = setup.passwords.untraced_users;
 	drill->locked_clusters = setup.passwords.locked_clusters;
+	drill->has_empty_cluster = setup.baseline &&
+				   tallies_get(&setup.changes, DRILL_DELETE_HSM) > 0 &&
+				   drill_state_has_empty_cluster(setup.baseline);
 	drill_state_free(setup.baseline);
 	drill_state_free(setup.start);
 	isolation_end(&setup, drill);

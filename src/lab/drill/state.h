@@ -10,11 +10,12 @@
  * The following are not captured:
  * - Session keys, logins, quorum tokens, logs, tags, and CloudHSM Classic resources.
  * - New automatic backups, and each backup's resource policy and NeverExpires setting.
- * - AWS managed KMS keys, and a KMS key's policy, grants, key store, replica role, and expiration.
+ * - AWS managed KMS keys, and a KMS key's policy, grants, and key store.
  * - The contents of wrap templates, and the value of a new key's ID.
  * - Whether two new keys have the same key material.
  *
- * For passwords and certificates, the state records only whether they are new.
+ * For passwords, certificates, and the expiration dates of imported KMS key material, the state
+ * records only whether they are new.
  */
 #ifndef LOCALHSM_LAB_DRILL_STATE_H
 #define LOCALHSM_LAB_DRILL_STATE_H
@@ -55,9 +56,23 @@ void drill_state_free(struct drill_state *state);
  */
 MUST_CHECK int drill_state_compare(struct pool *pool, const struct drill_state *baseline,
     const struct drill_state *state, struct drill_differences *differences, struct error *err);
+/*
+ * Adds a difference for each cluster that has as many HSMs as in the baseline, but more of its
+ * original ones. Don't call this for every trial: a correct command can choose an HSM by its random
+ * ID, and then keeps different HSMs in each run.
+ */
+void drill_state_compare_hsms(struct pool *pool, const struct drill_state *baseline,
+    const struct drill_state *state, struct drill_differences *differences);
 
+/* Returns true if a cluster has no active HSM, so that its contents couldn't be read. */
+bool drill_state_has_empty_cluster(const struct drill_state *state);
 /* Returns true if any cluster has a token key with this reference. */
 bool drill_state_has_key(const struct drill_state *state, uint64_t reference);
+/*
+ * Returns true if the key with this reference existed before the tested command ran, and its key
+ * material still exists in a cluster or in KMS.
+ */
+bool drill_state_has_material(const struct drill_state *state, uint64_t reference);
 /*
  * Returns the number of secret and private keys that existed before the tested command ran, but no
  * longer exist in any cluster or in KMS.
@@ -91,5 +106,8 @@ struct drill_login {
 /* Returns all user accounts, grouped by cluster and then by HSM. The array belongs to 'state'. */
 const struct drill_login *drill_state_logins(const struct drill_state *state, size_t *count);
 void drill_differences_sort(struct drill_differences *differences);
+
+/* Postpones each cluster's next daily backup by this many microseconds. */
+MUST_CHECK int drill_postpone_backups(struct estate *estate, int64_t by, struct error *err);
 
 #endif

@@ -7,6 +7,7 @@
 #include "base/files.h"
 #include "base/guess.h"
 #include "base/scratch.h"
+#include "base/text.h"
 #include "base/time.h"
 #include "lab/drill/checks.h"
 #include "lab/drill/isolation.h"
@@ -70,11 +71,15 @@ int trial_read_state(
 int trial_advance_clock(
     const struct setup *setup, size_t number, unsigned minutes, struct error *err)
 {
+	const int64_t span = (int64_t)minutes * 60 * USEC_PER_SEC;
 	struct estate *estate = NULL;
 	int rc = trial_open_estate(setup, number, &estate, err);
 
+	/* A rerun must see the same backups as the first run, whatever the time of day. */
 	if (rc == 0)
-		rc = estate_clock_advance(estate, (int64_t)minutes * 60 * USEC_PER_SEC, err);
+		rc = drill_postpone_backups(estate, span, err);
+	if (rc == 0)
+		rc = estate_clock_advance(estate, span, err);
 	if (rc == 0)
 		rc = estate_settle(estate, err);
 	estate_close(estate);
@@ -213,6 +218,7 @@ static int evaluate(const struct execution *execution, struct error *err)
 {
 	const struct setup *setup = execution->setup;
 	struct drill_trial *trial = execution->trial;
+	const struct drill_names *missing = &trial->work.missing;
 	struct drill_state *state = NULL;
 	int rc = changes_read_trial(setup, execution->number, execution->run_starts, trial, err);
 
@@ -221,6 +227,8 @@ static int evaluate(const struct execution *execution, struct error *err)
 	if (rc == 0)
 		rc = drill_state_compare(
 		    setup->pool, setup->baseline, state, &trial->differences, err);
+	if (rc == 0 && text_is_among(DRILL_DELETE_HSM, missing->items, missing->count))
+		drill_state_compare_hsms(setup->pool, setup->baseline, state, &trial->differences);
 	if (rc == 0)
 		rc = exports_check(setup, execution->number, state, trial, err);
 	if (rc == 0)
@@ -265,6 +273,8 @@ static int execute_trial(
 	if (rc == 0 && trial->variant == VARIANT_RERUN) {
 		rc = drill_run_process(
 		    setup, number, NULL, NULL, &(struct drill_run){.status = 0}, err);
+		if (rc == 0)
+			rc = save_output(&execution, err);
 		if (rc == 0)
 			rc = wait_until(&execution, CATCH_UP_MINUTES / 2, err);
 	}

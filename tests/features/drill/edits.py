@@ -133,6 +133,9 @@ EDITS = {
         "a last line that hides the status": Edit("|| add", "|| add\necho done", "throttled create-hsm",
                                                   causes="ignored-failure"),
     },
+    "replace-hsm.sh": {
+        "a failed call lists nothing": Edit("text) || exit 1", "text)", "throttled describe", causes="failed-read"),
+    },
     # The cause 'guess' is true of this script, because it expects a new key to be usable at once.
     "kms-key.py": {
         "the alias stands for the key": Edit(KEY, """if any(alias["AliasName"] == "alias/orders"

@@ -58,9 +58,15 @@ def make_slow_estate(estate):
     estate.lab_command("set", "lag", "realistic")
 
 
+def make_estate_with_old_hsm(estate):
+    make_strict_estate(estate)
+    estate.write("old-hsm", hsms_of(estate)[0])
+
+
 STRICT = signing.recipe("drilled-strict", make_strict_estate)
 ESTATES = {"admin-password.sh": signing.recipe("drilled-one-admin", make_estate_of_one_admin),
-           "hsms.sh": signing.recipe("drilled-slow", make_slow_estate)}
+           "hsms.sh": signing.recipe("drilled-slow", make_slow_estate),
+           "replace-hsm.sh": signing.recipe("drilled-old-hsm", make_estate_with_old_hsm)}
 LOGINS = {"admin-password.sh": {}, "user-password.sh": ADMIN, "users.sh": {**ADMIN, "PASSWORD": PASSWORD},
           "quorum.sh": ADMIN}
 
@@ -122,6 +128,11 @@ def state_of_quorum(estate):
     return DONE if all(value["user"] == value["cluster"] == 2 for value in values) else UNFINISHED
 
 
+def state_of_replacement(estate):
+    hsms = hsms_of(estate)
+    return UNFINISHED if estate.read("old-hsm").decode() in hsms else by_count(len(hsms), 3)
+
+
 def state_of_kms(estate):
     count = len(estate.lab_command("kms", "list-keys").answer["Keys"])
     works = estate.run("localhsm", "kms", "encrypt", "--key-id", "alias/orders", "--plaintext", "eA==").status == 0
@@ -144,6 +155,7 @@ STATES = {
     "user-password.sh": lambda estate: state_of_password(estate, "alice", "crypto-user"),
     "quorum.sh": state_of_quorum,
     "hsms.sh": lambda estate: by_count(len(hsms_of(estate)), 4),
+    "replace-hsm.sh": state_of_replacement,
     "kms-key.py": state_of_kms,
     "service.py": state_of_service,
 }
@@ -212,6 +224,7 @@ class MutationTest(signing.SharedLab):
     def check_safe(self, script):
         data = self.drill(script, None)
         self.assertTrue(data["passed"], json.dumps(data["findings"], indent=1))
+        self.assertEqual([trial["trial"] for trial in data["trials"] if "missing-changes" in trial], [])
 
     def check_edit(self, script, edit):
         self.assertEqual(self.suffer(script, edit, is_edited=False), (0, DONE))

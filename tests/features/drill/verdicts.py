@@ -4,8 +4,10 @@
 import base64
 import json
 import os
+import re
 import sys
 import unittest
+from xml.etree import ElementTree
 
 import lab
 import sanitizers
@@ -454,6 +456,134 @@ class EvidenceTest(DrillCase):
                               ("aes new && localhsm kms create-key", "doubled")):
             self.assertEqual(self.explain(script, "CreateKey:1:throttled"), ("silent", cause))
             self.assertNotRegex(self.finding["advice"] + self.finding["example"], "cloudhsm-cli|error_code")
+
+
+class MissingWorkTest(DrillCase):
+    def verdicts(self, script, *names):
+        """Returns each trial's result and differences. The whole JSON report is kept in self.report."""
+        self.report = self.run_drill(script, "--lag", "none", "--only", ",".join(names)).data
+        trials = {trial["trial"]: trial for trial in self.report["trials"]}
+        return [(trials[name]["verdict"], *(found["detail"] for found in trials[name]["differences"]))
+                for name in names]
+
+    def hsm_functions(self):
+        cluster = f"--cluster-id {self.estate.clusters['source']}"
+        return f"""set -e
+            hsms() {{ localhsm cloudhsmv2 describe-clusters --query "Clusters[0].Hsms[$1].HsmId" --output text; }}
+            add() {{ localhsm cloudhsmv2 create-hsm {cluster} --availability-zone {self.estate.zone()}; }}
+            delete() {{ localhsm cloudhsmv2 delete-hsm {cluster} --hsm-id $1; }}
+            """
+
+    def test_every_format_warns_about_a_trial_with_fewer_changes(self):
+        script = """set -e
+            if [ ! -e tried ]; then : >tried; aes scratch && alice key delete --filter attr.label=scratch; fi
+            carol"""
+        names = "key-generate:1:throttled", "user-create:1:throttled", "user-create:1:killed"
+        result = self.run_drill(script, "--only", ",".join(names), "--save", "drill.xml", "--save", "drill.md")
+        self.assertEqual((result.status, result.data["findings"][0]["trials"]), (0, [names[2]]))
+        self.assertEqual([(trial["verdict"], trial.get("missing-changes")) for trial in result.data["trials"]],
+                         [("same", ["key-generate", "key-delete"]), ("recovered", None), ("stuck", None)])
+        self.assertRegex(result.data["summary"],
+                         f"^Drill passed with a warning.* stuck in 1 of 3 .*{names[0]} .*'key-generate'")
+        self.assertRegex(self.estate.read("drill.md").decode(), "# The command succeeded, but made fewer changes")
+        root = ElementTree.fromstring(self.estate.read("drill.xml"))
+        self.assertEqual((root.get("tests"), root.get("failures"), root.find(".//skipped")), ("3", "0", None))
+        self.assertIn("'key-generate', 'key-delete'", root.findtext(f".//*[@name='{names[0]}']/system-out"))
+
+    def test_full_report_lists_each_trial_with_fewer_changes(self):
+        self.estate.lab_command("kms", "create-key")
+        script = """for key in $(localhsm kms list-keys --query 'Keys[].KeyId' --output text); do
+                localhsm kms tag-resource --key-id $key --tags TagKey=team,TagValue=payments || exit
+            done"""
+        result = self.run_drill(script, "--output", "text")
+        self.assertEqual(result.status, 0, result)
+        self.assertEqual(re.findall(r"(\w+:1:\S+): 'TagResource'", result.stdout)[:2],
+                         ["ListKeys:1:unreachable", "ListKeys:1:throttled"])
+
+    def test_skipped_replacement_of_an_hsm_fails(self):
+        script = self.hsm_functions() + "for old in $(hsms 0); do add; delete $old; done"
+        self.assertEqual(self.verdicts(script, "DescribeClusters:1:throttled", "DeleteHsm:1:killed"),
+                         [("silent", "still has 3 of its original HSMs instead of 2"), ("recovered",)])
+
+    def test_cluster_without_hsms_is_a_limit(self):
+        for hsms, n_limits in (":", 1), ("1:", 0):
+            self.verdicts(self.hsm_functions() + f"all=$(hsms {hsms}); for each in $all; do delete $each; done",
+                          "DeleteHsm:1:throttled")
+            self.assertEqual(sum("contents weren't compared" in limit["reason"] for limit in self.report["limits"]),
+                             n_limits)
+
+    def test_renewal_and_rotation_of_imported_material_are_compared(self):
+        functions = """set -e
+            keys() { localhsm kms list-keys --query 'Keys[].KeyId' --output text; }
+            import() {
+                localhsm kms get-parameters-for-import --key-id $1 --wrapping-algorithm RSAES_OAEP_SHA_256 \\
+                    --wrapping-key-spec RSA_2048 >parameters
+                jq -r .PublicKey parameters | base64 -d >public
+                printf %032d $2 | openssl pkeyutl -encrypt -pubin -keyform DER -inkey public -out wrapped \\
+                    -pkeyopt rsa_padding_mode:oaep -pkeyopt rsa_oaep_md:sha256
+                localhsm kms import-key-material --key-id $1 --import-token $(jq -r .ImportToken parameters) \\
+                    --encrypted-key-material fileb://wrapped --valid-to $(($(date +%s) + $3 * 86400 + RANDOM)) "${@:4}"
+                rm parameters public wrapped
+            }
+            """
+        self.estate.lab_command("kms", "create-key", "--origin", "EXTERNAL")
+        self.estate.run("bash", "-c", functions + "import $(keys) 1 10", check=True)
+        self.assertEqual(self.verdicts(functions + "for key in $(keys); do import $key 1 100; done",
+                                       "ListKeys:1:throttled", "ImportKeyMaterial:1:killed"),
+                         [("silent", "has renewed-key-materials=0 instead of 1"), ("recovered",)])
+        rotate = """import $(keys) 2 100 --import-type NEW_KEY_MATERIAL
+            localhsm kms rotate-key-on-demand --key-id $(keys) || :"""
+        self.assertEqual(self.verdicts(functions + rotate, "RotateKeyOnDemand:1:throttled"),
+                         [("silent", "has pending-key-materials=1 instead of 0")])
+
+    def test_primary_region_is_compared(self):
+        key = self.estate.lab_command("kms", "create-key", "--multi-region").answer["KeyMetadata"]["KeyId"]
+        self.estate.lab_command("kms", "replicate-key", "--key-id", key, "--replica-region", "eu-west-1")
+        self.estate.lab_command("clock", "advance", "--by", "1h")
+        script = f"localhsm kms update-primary-region --key-id {key} --primary-region eu-west-1; true"
+        skipped, made = self.verdicts(script, "UpdatePrimaryRegion:1:throttled", "UpdatePrimaryRegion:1:lost-answer")
+        self.assertCountEqual(skipped, ("silent", "has multi-region-key-type=PRIMARY instead of REPLICA",
+                                        "has multi-region-key-type=REPLICA instead of PRIMARY"))
+        self.assertEqual(made, ("same",))
+
+    def test_only_the_command_itself_can_make_a_daily_backup_due(self):
+        script = """set -e
+            count() { localhsm cloudhsmv2 describe-backups --query 'length(Backups)'; }
+            [ ! -e count ] || [ $(count) = $(<count) ]
+            before=$(count)
+            localhsm clock advance --by 24h
+            count >count
+            [ $(<count) = $((before + 1)) ]
+            carol"""
+        # At one of these four times of day, a backup is due during the six hours before the rerun.
+        for _ in range(4):
+            self.assertEqual(self.verdicts(script, "user-create:1:throttled"), [("recovered",)])
+            self.estate.lab_command("clock", "advance", "--by", "6h")
+
+    def test_overwritten_export_is_lost_unless_its_material_remains(self):
+        functions = """set -e
+            wrap() { alice key wrap aes-no-pad --payload-filter attr.label=$1 --wrapping-filter attr.label=kek >$1; }
+            copy() { alice key unwrap aes-no-pad --filter attr.label=kek --data $(jq -r .data.wrapped_key_data $1) \\
+                --key-type-class aes --label copy; }
+            delete() { alice key delete --filter attr.label=$1; }
+            """
+        self.estate.ask("key", "generate-symmetric", "aes", "--key-length-bytes", "32", "--label", "other",
+                        as_user=lab.ALICE)
+        for script, name, verdict in (
+                ("wrap data; delete data; wrap other; delete other", "key-delete:2:throttled", "lost"),
+                ("wrap data; copy data; delete data; wrap other; delete other", "key-delete:2:throttled", "stuck"),
+                ("wrap data; copy data; delete data; wrap other; delete other", "key-delete:2:killed", "stuck"),
+                ("wrap data; copy data; delete data; delete copy", "key-delete:2:throttled", "stuck")):
+            self.assertEqual(self.verdicts(functions + script, name)[0][0], verdict, (script, name))
+
+    def test_password_that_an_earlier_run_printed_is_not_lost(self):
+        script = """if mkdir created; then
+                new=$(openssl rand -hex 8); echo $new
+                admin user create --username dave --role crypto-user --password $new
+            fi
+            alice key list | grep -q '"new"' || aes new"""
+        self.assertEqual(self.verdicts(script, "key-list:1:throttled+rerun"),
+                         [("silent", "exists twice instead of once")])
 
 
 class WaitsTest(DrillCase):

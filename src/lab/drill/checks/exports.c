@@ -2,7 +2,8 @@
  * Detects whether a script that exports keys and then deletes them has lost a key. Exported keys
  * are stored in files, outside the estate, so this check counts the wrapped keys in the script's
  * files. A key counts only if the baseline deletes the same key that it wrapped, so deleting a
- * transport key loses nothing.
+ * transport key loses nothing. Neither does deleting a key whose material the baseline keeps in a
+ * cluster or in KMS, because drill_state_compare() detects the loss of that material.
  *
  * A key that exists before the command runs has the same reference in every run, so it can also be
  * checked by that reference. The keys that the command creates can only be counted.
@@ -92,7 +93,8 @@ static struct exports count_exports(const struct setup *setup, size_t number,
 		const uint64_t reference = notes->items[i].verifier;
 
 		if (find_wrap(notes, reference) != i ||
-		    !was_deleted(setup, state, trial, reference))
+		    !was_deleted(setup, state, trial, reference) ||
+		    drill_state_has_material(setup->baseline, reference))
 			continue;
 		exports.n_wrapped++;
 		exports.n_saved += is_saved(setup, number, notes, reference);
@@ -130,7 +132,9 @@ static void list_exported_keys(struct setup *setup, const struct password_notes 
 	for (size_t i = 0; i < notes->count; i++) {
 		const uint64_t reference = notes->items[i].verifier;
 
-		if (find_wrap(notes, reference) == i && is_gone(setup, setup->baseline, reference))
+		if (find_wrap(notes, reference) == i &&
+		    is_gone(setup, setup->baseline, reference) &&
+		    !drill_state_has_material(setup->baseline, reference))
 			*POOL_ADD(setup->pool, setup->exported_keys, setup->n_exported_keys) =
 			    (struct exported_key){reference, is_saved(setup, 0, notes, reference)};
 	}
@@ -273,7 +277,8 @@ static enum loss find_loss_by_reference(const struct setup *setup, size_t number
 	for (size_t i = 0; i < setup->n_exported_keys; i++) {
 		const struct exported_key *key = &setup->exported_keys[i];
 
-		if (!is_gone(setup, state, key->reference))
+		if (!is_gone(setup, state, key->reference) ||
+		    drill_state_has_material(state, key->reference))
 			continue;
 		if (!was_wrapped(notes, key->reference))
 			return LOSS_NOT_WRAPPED;
@@ -300,10 +305,12 @@ int exports_check(const struct setup *setup, size_t number, const struct drill_s
 	struct exports actual;
 	const char *detail;
 	enum loss loss;
+	bool is_complete;
 	int rc;
 
-	if (!trial->change || expected->n_wrapped == 0 || !has_deleted_all(setup, state, trial))
+	if (!trial->change || expected->n_wrapped == 0)
 		return 0;
+	is_complete = has_deleted_all(setup, state, trial);
 	rc = traces_read(setup, number, TRIAL_WRAPS, &notes, err);
 	if (rc == 0)
 		rc = count_envelopes(setup, number, state, trial, &notes, &envelopes, err);
@@ -314,7 +321,7 @@ int exports_check(const struct setup *setup, size_t number, const struct drill_s
 	 * Only the exports of deleted keys are counted. If the trial deleted fewer keys than the
 	 * baseline, a lower count doesn't show a loss, so check the existing keys individually.
 	 */
-	if (actual.n_deleted < expected->n_deleted)
+	if (!is_complete || actual.n_deleted < expected->n_deleted)
 		loss = find_loss_by_reference(setup, number, state, &notes);
 	else
 		loss = find_loss_by_count(&actual, expected);
@@ -329,7 +336,7 @@ int exports_check(const struct setup *setup, size_t number, const struct drill_s
 		    "of the key. The drill found only %zu exported %s in those files, but "
 		    "expected %zu",
 		    COUNTED(actual.n_saved, "key"), expected->n_saved);
-	else if (actual.n_wrapped >= expected->n_wrapped &&
+	else if (is_complete && actual.n_wrapped >= expected->n_wrapped &&
 		 lacks_envelope(&envelopes, &setup->envelopes))
 		detail = "is lost. The command wrapped the key under a session key. The baseline "
 			 "run exports the session key that unwraps it, but this trial kept no copy "

@@ -80,7 +80,7 @@ static bool was_partial_success(const struct drill_trial *trial)
 static bool has_gap(const struct drill_trial *trial)
 {
 	return drill_find_blamed(trial) && drill_find_damage(trial)->kind == DIFF_MISSING &&
-	       trial->work.lacks_change && !trial->work.has_extra_change;
+	       trial->work.missing.count > 0 && !trial->work.has_extra_change;
 }
 
 /*
@@ -102,11 +102,11 @@ static enum problem_kind cause_of_difference(const struct drill_trial *trial)
 		return PROBLEM_SECOND_RUN;
 	if (work->was_target_applied && drill_has_inconsistency(trial, RESOURCE_OTHER))
 		return PROBLEM_COVERAGE;
-	if (trial->n_runs == 1 && work->lacks_change && (!is_partial || work->has_rejection))
+	if (trial->n_runs == 1 && work->missing.count > 0 && (!is_partial || work->has_rejection))
 		return PROBLEM_IGNORED;
 	if (trial->n_runs == 1)
 		return is_partial ? PROBLEM_COVERAGE : PROBLEM_UNKNOWN;
-	if (!is_stuck && work->lacks_change && !work->has_rejection)
+	if (!is_stuck && work->missing.count > 0 && !work->has_rejection)
 		return PROBLEM_SKIPPED;
 	if (work->has_extra_change && trial->differences.items->kind == DIFF_LEFT_OVER)
 		return PROBLEM_LEFT_OVER;

@@ -67,6 +67,10 @@ static const char *title_of(const struct drill_trial *trial)
 {
 	if (trial->scenario.kind != SCENARIO_NONE)
 		return scenario_title(trial);
+	if (drill_misses_change(trial))
+		return trial->verdict == DRILL_RECOVERED
+			   ? "A rerun succeeded, but the runs made fewer changes than the baseline"
+			   : "The command succeeded, but made fewer changes than the baseline";
 	if (trial->verdict != DRILL_SAME)
 		return trial->verdict == DRILL_RECOVERED
 			   ? "The command failed, but a rerun produced the correct result"
@@ -267,6 +271,12 @@ static void put_impact(struct page *page, const struct drill_trial *trial)
 	page_fact(page, "Impact");
 }
 
+void drill_say_missing(struct page *page, const struct drill_trial *trial)
+{
+	for (size_t i = 0; i < trial->work.missing.count; i++)
+		page_say(page, "%s'%s'", i > 0 ? ", " : "", trial->work.missing.items[i]);
+}
+
 static void put_login_guess(struct page *page)
 {
 	page_say(page, "This result relies on the guess %s. ",
@@ -290,6 +300,12 @@ static void put_facts(
 		put_status(page, drill, trial);
 		put_differences(page, trial, max);
 		put_impact(page, trial);
+	}
+	if (drill_misses_change(trial)) {
+		page_say(page, "The trial made fewer changes of these types than the baseline: ");
+		drill_say_missing(page, trial);
+		page_say(page, ". " DRILL_MISSING_ADVICE);
+		page_fact(page, "Warning");
 	}
 	if (trial->verdict >= DRILL_STUCK && drill_likely_cause(trial)) {
 		page_say(page, "%s.", drill_likely_cause(trial));

@@ -109,6 +109,8 @@ JSON_ROW(put_calls, CALL_COLUMNS, const struct scenario_facts *facts)
 	X(NONEMPTY, "errors", trial->lapse.errors)                                                 \
 	SCENARIO_COLUMNS(X, IF, &trial->scenario)                                                  \
 	X(NONEMPTY, "early-deletion", trial->early_deletion)                                       \
+	IF(drill_misses_change(trial), TEXTS, "missing-changes", EACH(trial->work.missing.count),  \
+	    trial->work.missing.items[i])                                                          \
 	X(NONEMPTY, "pending", trial->pending)                                                     \
 	X(NONEMPTY, "command", trial->command)                                                     \
 	X(LIST, "runs", EACH(trial->n_runs), put_run, &trial->runs[i])                             \

@@ -13,7 +13,7 @@ static void add_trial(
 
 	bytes_append_text(&junit->name, trial->name);
 	junit->milliseconds = trial->milliseconds;
-	if (trial->verdict != DRILL_SAME || is_missed ||
+	if (trial->verdict != DRILL_SAME || is_missed || drill_misses_change(trial) ||
 	    trial == scenario_find_lockout(view->drill))
 		drill_append_finding(problems, trial, &junit->message, &junit->detail);
 	if (drill_severity(trial) >= view->fail_on)

@@ -115,7 +115,7 @@ static void put_remaining_risk(struct page *page, const struct drill_view *view)
 	struct bytes text = BYTES_INIT;
 
 	if (view->fail_on == DRILL_SILENT && drill_count(view->drill, DRILL_STUCK) > 0 &&
-	    !drill_has_warnings(view))
+	    drill_count_lacking_login(view->drill) == 0)
 		page_put(page, PAGE_PARAGRAPH,
 		    "In the trials that are marked 'stuck', the command and its rerun both failed, "
 		    "but caused no damage. To make the drill fail in such cases, add '--fail-on "
@@ -191,11 +191,28 @@ static void put_banner(struct page *page, const struct drill_view *view, bool is
 	bytes_done(&text);
 }
 
+static void put_missing_changes(struct page *page, const struct drill *drill)
+{
+	if (!drill_find_missing_change(drill))
+		return;
+	page_put(page, PAGE_HEADING, "Trials that made fewer changes than the baseline");
+	page_put(page, PAGE_PARAGRAPH, DRILL_MISSING_ADVICE);
+	for (size_t i = 0; i < drill->n_trials; i++) {
+		if (!drill_misses_change(&drill->trials[i]))
+			continue;
+		page_quote(page, drill->trials[i].name);
+		page_say(page, ": ");
+		drill_say_missing(page, &drill->trials[i]);
+		page_end_block(page, PAGE_ITEM);
+	}
+}
+
 static void put_results(struct page *page, const struct drill_view *view)
 {
 	const struct problems problems = drill_find_problems(view);
 
 	drill_put_findings(page, &problems);
+	put_missing_changes(page, view->drill);
 	page_put(page, PAGE_HEADING, "All trials");
 	page_put(page, PAGE_PARAGRAPH,
 	    "Each trial injects one fault and reruns the command if it fails. The drill "

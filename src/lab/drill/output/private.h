@@ -23,6 +23,9 @@
 #define DRILL_WAITS_UNTESTED                                                                       \
 	"The waits weren't tested, because the command timed out when asynchronous operations "    \
 	"took time. To test them, increase --timeout."
+#define DRILL_MISSING_ADVICE                                                                       \
+	"The drill doesn't compare the effects of every change, so check whether the command "     \
+	"skipped a required step. If the step is optional, ignore this warning."
 #define DRILL_NOT_COMPARED                                                                         \
 	"The drill didn't check the command's output, or the contents of the files that the "      \
 	"command wrote. It also didn't check session keys, tags, grants, key policies, backup "    \
@@ -37,7 +40,11 @@ size_t drill_count(const struct drill *drill, enum drill_verdict verdict);
  * requests of the same type count as one request.
  */
 size_t drill_count_untested(const struct drill *drill);
-/* Returns true if the summary warns that a result depends on a guess, or that a test is missing. */
+/* Returns the number of trials in which an application stayed down only for lack of a login. */
+size_t drill_count_lacking_login(const struct drill *drill);
+/* Returns the first trial for which drill_misses_change() is true, or NULL. */
+const struct drill_trial *drill_find_missing_change(const struct drill *drill);
+/* Returns true if the summary has a warning, for example that a result depends on a guess. */
 bool drill_has_warnings(const struct drill_view *view);
 /* Appends a one-line summary of the overall result. */
 void drill_append_summary(const struct drill_view *view, struct bytes *out);
@@ -186,6 +193,8 @@ void drill_put_steps(struct page *page, const struct drill_trial *trial);
 
 /* findings.c */
 void drill_say_fix(struct page *page, const struct drill_trial *trial);
+/* Lists the types of which the trial made fewer changes than the baseline. */
+void drill_say_missing(struct page *page, const struct drill_trial *trial);
 void drill_put_fault(struct page *page, const struct drill_trial *trial);
 /*
  * Describes a trial in plain text. Appends a one-line summary to 'cause', and the details to

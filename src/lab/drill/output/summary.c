@@ -161,7 +161,7 @@ static void append_failure(const struct drill_view *view, struct bytes *out)
 	}
 }
 
-static size_t count_lacking_login(const struct drill *drill)
+size_t drill_count_lacking_login(const struct drill *drill)
 {
 	size_t count = 0;
 
@@ -185,17 +185,28 @@ static const struct drill_trial *find_untested_recovery(const struct drill *dril
 	return found;
 }
 
+const struct drill_trial *drill_find_missing_change(const struct drill *drill)
+{
+	for (size_t i = 0; i < drill->n_trials; i++) {
+		if (drill_misses_change(&drill->trials[i]))
+			return &drill->trials[i];
+	}
+	return NULL;
+}
+
 bool drill_has_warnings(const struct drill_view *view)
 {
-	return view->drill->has_untested_waits || count_lacking_login(view->drill) > 0 ||
+	return view->drill->has_untested_waits || drill_count_lacking_login(view->drill) > 0 ||
 	       find_untested_recovery(view->drill) || scenario_find_lockout(view->drill) ||
 	       scenario_hides_failures(view->drill) || view->drill->wrong_region ||
-	       view->drill->obstacle || view->drill->change_warnings.count > 0;
+	       view->drill->obstacle || view->drill->change_warnings.count > 0 ||
+	       drill_find_missing_change(view->drill);
 }
 
 static void append_warnings(const struct drill_view *view, struct bytes *out)
 {
 	const struct drill_trial *untested = find_untested_recovery(view->drill);
+	const struct drill_trial *incomplete = drill_find_missing_change(view->drill);
 
 	if (view->drill->change_warnings.count > 0)
 		bytes_append_text(out, " Some of your original files changed during the drill.");
@@ -204,14 +215,19 @@ static void append_warnings(const struct drill_view *view, struct bytes *out)
 	if (view->drill->obstacle)
 		bytes_append_text(
 		    out, " The drill's restrictions on the command might have changed the result.");
+	if (incomplete)
+		bytes_append_format(out,
+		    " The trial %s made fewer '%s' changes than the baseline, so the command might "
+		    "have skipped a step.",
+		    incomplete->name, incomplete->work.missing.items[0]);
 	if (view->drill->has_untested_waits)
 		bytes_append_text(out, " " DRILL_WAITS_UNTESTED);
-	if (count_lacking_login(view->drill) > 0)
+	if (drill_count_lacking_login(view->drill) > 0)
 		bytes_append_format(out,
 		    " In %zu %s, the application stayed down only because an outage ended its "
 		    "login, "
 		    "which is the guess %s.",
-		    COUNTED(count_lacking_login(view->drill), "trial"),
+		    COUNTED(drill_count_lacking_login(view->drill), "trial"),
 		    guess_name(GUESS_PKCS11_LOGIN_AFTER_OUTAGE));
 	if (scenario_hides_failures(view->drill))
 		bytes_append_text(out,
@@ -241,6 +257,9 @@ static void append_success(const struct drill_view *view, struct bytes *out)
 		bytes_append_format(out, " (stuck trials: %zu).", n_stuck);
 	} else if (drill_has_warnings(view)) {
 		bytes_append_format(out, "Drill %s with a warning.", result);
+		if (n_stuck > 0)
+			bytes_append_format(out, " The command got stuck in %zu of %zu %s.",
+			    n_stuck, COUNTED(drill->n_trials, "trial"));
 	} else if (n_stuck > 0) {
 		bytes_append_format(out,
 		    "Drill %s: the command produced no wrong results, but it got stuck in %zu of "
@@ -348,7 +367,7 @@ static bool skipped_creation_delay(const struct drill *drill)
 static size_t count_trial_caveats(const struct drill *drill)
 {
 	return drill->locked_clusters.count + drill->untraced_users.count +
-	       (drill->obstacle != NULL) + skipped_creation_delay(drill);
+	       (drill->obstacle != NULL) + drill->has_empty_cluster + skipped_creation_delay(drill);
 }
 
 size_t drill_count_caveats(const struct drill *drill)
@@ -386,6 +405,12 @@ static void append_trial_caveat(const struct drill *drill, size_t index, struct 
 		    drill->untraced_users.items[user]);
 	else if (user == drill->untraced_users.count && drill->obstacle)
 		bytes_append_text(out, drill->obstacle);
+	else if (user == drill->untraced_users.count + (drill->obstacle != NULL) &&
+		 drill->has_empty_cluster)
+		bytes_append_text(out,
+		    "The command deletes HSMs, and a cluster ends without any. The drill reads a "
+		    "cluster's users and keys from its HSMs, so that cluster's contents weren't "
+		    "compared. To compare them, drill a version of the command that keeps an HSM.");
 	else
 		bytes_append_text(out,
 		    "The drill didn't test what happens if you rerun the command while an HSM "

@@ -44,6 +44,30 @@ bool drill_state_has_key(const struct drill_state *state, uint64_t reference)
 	return state_find_value(state, key_reference_text(reference, text)) != NULL;
 }
 
+bool drill_state_has_material(const struct drill_state *state, uint64_t reference)
+{
+	for (size_t i = 0; i < state->start->n_items; i++) {
+		const struct state_item *item = &state->start->items[i];
+		const struct known_value *kept;
+
+		if (item->resource != RESOURCE_KEY || item->reference != reference)
+			continue;
+		kept = state_find_value(state, item->material);
+		return kept && kept->material == SECRET_MATERIAL;
+	}
+	return false;
+}
+
+bool drill_state_has_empty_cluster(const struct drill_state *state)
+{
+	for (size_t i = 0; i < state->n_items; i++) {
+		if (state->items[i].resource == RESOURCE_CLUSTER &&
+		    state->items[i].n_active_hsms == 0)
+			return true;
+	}
+	return false;
+}
+
 size_t drill_state_count_removed(const struct drill_state *state)
 {
 	size_t count = 0;
@@ -293,4 +317,25 @@ int drill_state_compare(struct pool *pool, const struct drill_state *baseline,
 	drill_differences_sort(&c.found);
 	*differences = c.found;
 	return pool_check(pool, err);
+}
+
+void drill_state_compare_hsms(struct pool *pool, const struct drill_state *baseline,
+    const struct drill_state *state, struct drill_differences *differences)
+{
+	struct state_comparison c = {pool, baseline, state, *differences};
+
+	for (size_t i = 0; i < state->n_items; i++) {
+		const struct state_item *item = &state->items[i];
+		const struct state_item *expected = array_find(
+		    item, baseline->items, baseline->n_items, sizeof(*item), compare_texts);
+
+		if (!expected || item->n_active_hsms != expected->n_active_hsms ||
+		    item->n_original_hsms <= expected->n_original_hsms)
+			continue;
+		bytes_append_format(&c.detail, "still has %zu of its original HSMs instead of %zu",
+		    item->n_original_hsms, expected->n_original_hsms);
+		report(&c, DIFF_CHANGED, item, DAMAGE_NONE);
+	}
+	drill_differences_sort(&c.found);
+	*differences = c.found;
 }

@@ -119,6 +119,8 @@ bool state_set_data(struct state_reader *r, const char *name, const void *data, 
 	r->state->pool.failed |= crypto_sha256(data, len, digest, r->err) != 0;
 	bytes_append_hex(&hex, digest, sizeof(digest));
 	state_add_value(r, bytes_text(&hex), material);
+	if (material != NO_MATERIAL)
+		r->item->material = pool_text(&r->state->pool, bytes_text(&hex));
 	old = start ? state_find_value(start, bytes_text(&hex)) : NULL;
 	bytes_append_format(&r->item->exact, "%s=%s%c", name, bytes_text(&hex), '\0');
 	bytes_append_format(out, "%s=" PHRASE_MARKER, name);

@@ -76,13 +76,15 @@ struct state_item {
 	 */
 	uint64_t reference;
 	int64_t version;
+	const char *material; /* The hash of a key's material, as in struct known_value. */
 	/*
 	 * If the resource is a user, this is the username. Otherwise, it is NULL. Unlike the
 	 * 'subject' field, it never has a placeholder for a part that varies between runs.
 	 */
 	const char *name;
 	enum drill_resource resource;
-	size_t n_active_hsms; /* The number of active HSMs, if the item is a cluster. */
+	size_t n_active_hsms;   /* The number of active HSMs, if the item is a cluster. */
+	size_t n_original_hsms; /* The number of those HSMs that the command didn't create. */
 	bool is_unusable; /* True for a locked user, or for a KMS key that is pending deletion. */
 	/* True if the tested command created several clusters, and this one isn't the first. */
 	bool is_extra_cluster;

@@ -288,17 +288,20 @@ static int add_cluster(struct state_reader *r, const struct cluster_row *row)
 	char buffer[NAME_SIZE];
 	const char *name = name_cluster(r, row->cluster_id, buffer);
 	struct hsm_row *rows = NULL;
-	size_t count = 0, n_hsms = 0;
+	size_t count = 0, n_hsms = 0, n_original = 0;
 	int rc = store_hsm_list(r->store, row->cluster_id, &rows, &count, r->err);
 	struct partition *hsms = pool_array(&r->state->pool, count, sizeof(*hsms));
 
 	for (size_t i = 0; rc == 0 && hsms && i < count; i++) {
 		state_add_value(r, rows[i].hsm_id, NO_MATERIAL);
-		if (rows[i].state == HSM_ACTIVE)
-			rc = partition_open(r->store, rows[i].partition, &hsms[n_hsms++], r->err);
+		if (rows[i].state != HSM_ACTIVE)
+			continue;
+		n_original += state_existed_before(r, rows[i].hsm_id);
+		rc = partition_open(r->store, rows[i].partition, &hsms[n_hsms++], r->err);
 	}
 	state_add_item(r, RESOURCE_CLUSTER, "%s", name);
 	r->item->n_active_hsms = n_hsms;
+	r->item->n_original_hsms = n_original;
 	r->item->is_extra_cluster = name == buffer && strcmp(name, "new cluster 1") != 0;
 	state_set_property(r, "region=%s", row->region);
 	state_set_property(r, "state=%s", cluster_state_name(row->state));
@@ -351,13 +354,35 @@ static void add_backup(struct state_reader *r, const struct backup_row *row, boo
 		    name_cluster(r, row->source_cluster, name));
 }
 
+/*
+ * Returns true if the key had this material before the tested command ran, but with another
+ * expiration. A new date usually differs in every run, so the date itself can't be compared.
+ */
+static bool is_renewed(struct state_reader *r, const struct kms_material *row)
+{
+	char material[NAME_SIZE], expiration[64];
+
+	(void)snprintf(material, sizeof(material), "%" PRId64 " %.16s", row->key, row->id);
+	(void)snprintf(expiration, sizeof(expiration), "%s %" PRId64, material, row->expires);
+	state_add_value(r, material, NO_MATERIAL);
+	state_add_value(r, expiration, NO_MATERIAL);
+	return state_existed_before(r, material) && !state_existed_before(r, expiration);
+}
+
 static int set_kms_materials(struct state_reader *r, const struct kms_key *key)
 {
 	struct kms_material *rows = NULL;
 	struct secret plain = SECRET_INIT;
-	size_t count = 0;
+	size_t count = 0, n_renewed = 0, n_pending = 0;
 	int rc = kms_material_list(r->store, key, &rows, &count, r->err);
 
+	for (size_t i = 0; i < count; i++) {
+		n_renewed += rows[i].sealed.len > 0 && is_renewed(r, &rows[i]);
+		n_pending += rows[i].is_pending;
+	}
+	state_set_property(r, "renewed-key-materials=%zu", n_renewed);
+	state_set_property(r, "pending-key-materials=%zu", n_pending);
+	/* Properties are compared by position, so the materials, whose number varies, come last. */
 	for (size_t i = 0; rc == 0 && i < count; i++) {
 		if (rows[i].sealed.len > 0)
 			rc = kms_material_open(r->store, &rows[i], &plain, r->err);
@@ -398,6 +423,10 @@ static int add_kms_key(struct state_reader *r, struct kms_key *key)
 	state_set_property(r, "key-state=%s", kms_state_name(kms_state(key)));
 	state_set_property(r, "description=%s", description);
 	state_set_property(r, "rotation-period-in-days=%" PRIu64, key->rotation_days);
+	state_set_property(r, "multi-region-key-type=%s",
+	    !kms_is_multi_region(key) ? ""
+	    : key->is_replica         ? "REPLICA"
+				      : "PRIMARY");
 	if (rc == 0)
 		rc = set_kms_materials(r, key);
 	if (rc == 0)
