@@ -587,6 +587,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 static void write_details(struct bytes *text)
 {
 	static const char *const paragraphs[] = {
+	    "## The baseline and the trials",
 	    "The drill starts by running the command twice without faults. Both runs must succeed "
 	    "and produce the same result. Key labels and resource names can differ between the "
 	    "runs, for example if they contain a timestamp. If standard input is not a terminal, "
@@ -612,6 +613,19 @@ static void write_details(struct bytes *text)
 	    "The 'unreachable' fault simulates a brief outage of every HSM, so it also ends the "
 	    "process's login and destroys its session keys.",
 
+	    "If one of localhsm's guesses about AWS affects your command, the drill adds a trial "
+	    "that simulates what happens if the guess is wrong. The trial is named 'guess:NAME', "
+	    "where NAME identifies the guess. The report has a separate section for the problems "
+	    "that these trials find.",
+
+	    "If a trial finds no damage, the drill repeats the trial under different conditions. "
+	    "These extra trials have a suffix on their names. An uppercase suffix names a guess, "
+	    "and the trial simulates what happens if that guess is wrong. The suffix '+at-once' "
+	    "means that the drill reruns the failed command immediately, without waiting for "
+	    "background operations to finish. The suffix '+rerun' means that the drill first lets "
+	    "the command succeed, and then runs it again with a fault in a read request.",
+
+	    "## Results",
 	    "Each trial has one of five results. The result 'same' means that the command "
 	    "succeeded, and the final state matches the baseline. The result 'recovered' means "
 	    "that the command failed, but a rerun produced the correct state. The result 'stuck' "
@@ -624,6 +638,18 @@ static void write_details(struct bytes *text)
 	    "JSON reports 'hang' and 'damage' as 'stuck', and a trial whose fault was never "
 	    "injected ('missed') as 'same'.",
 
+	    "If a trial is 'same' or 'recovered', but its runs together made fewer changes of some "
+	    "type than the baseline, the report warns, and names the trial and the type. The "
+	    "warning doesn't affect the result or the exit status, because a correct command can "
+	    "have an optional step. In JSON, the trial's field 'missing-changes' lists the types. "
+	    "The rule has two limits: a repeated change hides a skipped one of the same type, and "
+	    "a 'lost-write' on a cluster's only HSM counts as made.",
+
+	    "If the baseline looked for resources only in Regions that have none, while another "
+	    "Region has some, the drill fails, because the command probably found nothing to do. "
+	    "If the command also used an HSM, the drill only warns.",
+
+	    "## The report",
 	    "For each problem, the report lists the changes of every run and the fault, and marks "
 	    "the request that caused a loss or a duplicate. The mark says 'likely' unless the "
 	    "request names the resource. A long list is shortened around the fault and the mark. "
@@ -636,6 +662,11 @@ static void write_details(struct bytes *text)
 	    "occurs under a guess's alternative behavior without any fault. The field 'example' is "
 	    "empty if the fix has no code sample.",
 
+	    "Without a terminal, the drill prints a line on standard error for each finished "
+	    "scenario. An interrupted drill reports its finished trials, and fails even with "
+	    "'--fail-on never'. Its JSON output has the field 'incomplete'.",
+
+	    "## Applications that use a library",
 	    "A process that uses a CloudHSM library has never recovered if it ends with three or "
 	    "more failed calls after the fault, and the command exits with status 0 or times out "
 	    "after fewer operations than in the baseline. Failures to clean up aren't counted, nor "
@@ -656,6 +687,7 @@ static void write_details(struct bytes *text)
 	    "finished work. The result is 'silent' with the reason 'ignored-error'. To turn the "
 	    "finding off, specify --allow-failed-requests.",
 
+	    "## Services",
 	    "With --request, each trial is a scenario. It starts a new instance of the service, "
 	    "waits until the request succeeds, and applies one condition. In 'load', there is "
 	    "none, and every request must succeed, unless you specify --allow-failed-requests. In "
@@ -698,27 +730,15 @@ static void write_details(struct bytes *text)
 	    "succeeds or never reaches an HSM, the drill shows the output of both commands and the "
 	    "libraries' errors, and exits with status 1 even with '--fail-on never'.",
 
-	    "If the baseline looked for resources only in Regions that have none, while another "
-	    "Region has some, the drill fails, because the command probably found nothing to do. "
-	    "If the command also used an HSM, the drill only warns.",
-
-	    "If one of localhsm's guesses about AWS affects your command, the drill adds a trial "
-	    "that simulates what happens if the guess is wrong. The trial is named 'guess:NAME', "
-	    "where NAME identifies the guess. The report has a separate section for the problems "
-	    "that these trials find.",
-
-	    "If a trial finds no damage, the drill repeats the trial under different conditions. "
-	    "These extra trials have a suffix on their names. An uppercase suffix names a guess, "
-	    "and the trial simulates what happens if that guess is wrong. The suffix '+at-once' "
-	    "means that the drill reruns the failed command immediately, without waiting for "
-	    "background operations to finish. The suffix '+rerun' means that the drill first lets "
-	    "the command succeed, and then runs it again with a fault in a read request.",
-
+	    "## The clock and waits",
 	    "Before the drill reruns a failed command, it advances the simulated clock by six "
 	    "hours so that background operations, such as key synchronization, can finish. The "
 	    "drill checks the final state twelve simulated hours after the run started. If the "
 	    "command pauses for much longer than usual, the drill assumes that it is waiting for "
-	    "key synchronization. The drill then advances the simulated clock by six minutes.",
+	    "key synchronization. The drill then advances the simulated clock by six minutes. "
+	    "The drill postpones the daily backups by the length of each of these waits, so its "
+	    "waits never cause a backup. A command that advances the clock itself still gets its "
+	    "backups.",
 
 	    "If the estate has no lag and the command makes an asynchronous call, such as "
 	    "CreateHsm, the trial 'waits' runs the command once with 'lag short', even with "
@@ -731,12 +751,11 @@ static void write_details(struct bytes *text)
 	    "JSON, the field 'early-deletion' names both HSMs. If every run has lag, the drill "
 	    "adds that trial only after such a deletion in the baseline.",
 
-	    "Without a terminal, the drill prints a line on standard error for each finished "
-	    "scenario. An interrupted drill reports its finished trials, and fails even with "
-	    "'--fail-on never'. Its JSON output has the field 'incomplete'.",
-
+	    "## Lost keys, files, and passwords",
 	    "If the baseline wraps a key and then deletes that key, the key is lost in a trial "
-	    "that deletes it without exporting it. If the baseline wraps the key under a session "
+	    "that deletes it without exporting it, or that overwrites its only export. That "
+	    "doesn't apply if the key material is still in a cluster or in KMS. If the baseline "
+	    "wraps the key under a session "
 	    "key and exports that session key, the trial must export the session key too. The "
 	    "drill doesn't test whether an exported key can still be unwrapped if the command "
 	    "replaced the wrapping key. A trial also fails if the command reports success, but a "
@@ -751,6 +770,18 @@ static void write_details(struct bytes *text)
 	    "the drill adds a note to the report. In that case, the drill checks for a lockout by "
 	    "looking at whether the command's last login as that admin succeeded.",
 
+	    "## HSMs and KMS keys",
+	    "A trial has skipped the replacement of an HSM if it deletes fewer HSMs than the "
+	    "baseline, and keeps more of a cluster's original HSMs. The drill can't read the users "
+	    "and keys of a cluster without HSMs. If the baseline deletes HSMs and ends with such a "
+	    "cluster, the report and the JSON field 'limits' say that its contents weren't "
+	    "compared.",
+
+	    "For a KMS key, the drill also compares which Region is primary, how many imported key "
+	    "materials got a new expiration, and how many are pending rotation. It never compares "
+	    "the expiration dates themselves.",
+
+	    "## Limitations",
 	    "The drill isn't a sandbox, so use it only with commands that you trust. Each trial "
 	    "has copies of your estate, client configuration, working directory, home directory, "
 	    "and script's directory, and of the targets of their symbolic links. All trials share "
