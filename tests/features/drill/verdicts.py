@@ -111,6 +111,12 @@ class KnownFaultsTest(DrillCase):
                          [('the output file "out/done"', "is missing"), ('the output file "wrapped"', "is empty")])
         self.assertEqual((data["passed"], data["findings"][0]["cause"]), (False, "missing-output"))
 
+    def test_a_file_of_error_messages_is_an_output_unless_it_is_deleted(self):
+        script = "set -e; { ls state || : >state; } 2>errors; carol\n"
+        for cleanup, verdict in ("", "silent"), ("rm errors", "recovered"):
+            self.assertEqual(self.trial(script + cleanup, "user-create:1:throttled", int(not cleanup))["verdict"],
+                             verdict)
+
     def test_an_output_file_whose_name_changes_later_is_not_missing(self):
         runs = self.shared_file("days")
         trial = self.trial(f"echo >>{runs}; carol >report-$(($(wc -l <{runs}) > 2))", "user-create:1:throttled")
@@ -499,6 +505,7 @@ class MissingWorkTest(DrillCase):
         self.assertEqual(result.status, 0, result)
         self.assertEqual(re.findall(r"(\w+:1:\S+): 'TagResource'", result.stdout)[:2],
                          ["ListKeys:1:unreachable", "ListKeys:1:throttled"])
+        self.assertRegex(result.stdout, "2 same +The command succeeded, but made fewer changes")
 
     def test_skipped_replacement_of_an_hsm_fails(self):
         script = self.hsm_functions() + "for old in $(hsms 0); do add; delete $old; done"

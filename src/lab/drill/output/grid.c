@@ -26,6 +26,8 @@ enum {
 	MARK_HANG,
 	MARK_DOWN,
 	MARK_NO_WAIT,
+	MARK_SAME_FEWER,
+	MARK_RECOVERED_FEWER,
 	MARK_MISSED,
 	MARK_NONE,
 	MARKS
@@ -57,6 +59,10 @@ static const struct mark {
 	"A process kept running, but never worked again. The command wasn't rerun."},
     [MARK_NO_WAIT] = {"no wait", "NO WAIT", PAGE_BAD,
 	"The command failed when asynchronous operations took time. It wasn't rerun."},
+    [MARK_SAME_FEWER] = {"same", "same", PAGE_WARNING,
+	"The command succeeded, but made fewer changes than the baseline."},
+    [MARK_RECOVERED_FEWER] = {"recovered", "recov.", PAGE_WARNING,
+	"A rerun succeeded, but the runs made fewer changes than the baseline."},
     [MARK_MISSED] = {"missed", "missed", PAGE_NEUTRAL,
 	"No fault was injected, because the command never sent the request that was supposed to "
 	"fail."},
@@ -95,6 +101,8 @@ static const struct mark *mark_of(const struct drill_trial *trial)
 
 	if (mark == DRILL_SAME && trial->change && !trial->was_injected)
 		mark = MARK_MISSED;
+	else if (trial && drill_misses_change(trial))
+		mark = mark == DRILL_SAME ? MARK_SAME_FEWER : MARK_RECOVERED_FEWER;
 	else if (mark == DRILL_STUCK && trial->lapse.reason == REASON_NO_RECOVERY)
 		mark = MARK_DOWN;
 	else if (mark == DRILL_STUCK && trial->lapse.reason == REASON_MISSING_WAIT)
@@ -483,7 +491,8 @@ static void explain_results(struct page *page, const struct problems *problems)
 {
 	const struct drill *drill = problems->view->drill;
 	static const size_t worst_first[] = {DRILL_LOST, DRILL_SILENT, MARK_DAMAGE, MARK_HANG,
-	    MARK_DOWN, MARK_NO_WAIT, DRILL_STUCK, DRILL_RECOVERED, DRILL_SAME, MARK_MISSED};
+	    MARK_DOWN, MARK_NO_WAIT, DRILL_STUCK, MARK_RECOVERED_FEWER, MARK_SAME_FEWER,
+	    DRILL_RECOVERED, DRILL_SAME, MARK_MISSED};
 
 	page_put(page, PAGE_PARAGRAPH, "The trials had the following results.%s",
 	    problems->count > 0 ? " A number after a result refers to one of the problems above."
