@@ -146,6 +146,14 @@ class PasswordLoginTest(LoginTest):
                               self.estate.read(alice.pair.public)):
                 change()
 
+    def test_each_user_keeps_the_cost_that_hashed_the_password(self):
+        self.estate.lab_command("set", "password-cost", "standard")
+        self.estate.make_users("bob")
+        self.estate.lab_command("set", "password-cost", "fast")
+        for name, cost in ("alice", 16), ("bob", 2 ** 14):
+            self.assertEqual([(cost,)], self.estate.sql(f"SELECT DISTINCT cost FROM \"user\" WHERE name = '{name}'"))
+            self.log_in(name)
+
 
 class MfaLoginTest(LoginTest):
     """The client asks a random HSM first, so these tests repeat their logins."""
@@ -209,14 +217,6 @@ class MfaLoginTest(LoginTest):
         self.assertEqual(answer["error_code"], 1)
         self.assertEqual(admin.data("user", "list")["users"][0]["mfa"], [])
         self.assertEqual(admin.change_mfa(admin.pair)["error_code"], 0)
-
-    def test_each_user_keeps_the_cost_that_hashed_the_password(self):
-        self.estate.lab_command("set", "password-cost", "standard")
-        self.estate.make_users("bob")
-        self.estate.lab_command("set", "password-cost", "fast")
-        for name, cost in ("alice", 16), ("bob", 2 ** 14):
-            self.assertEqual([(cost,)], self.estate.sql(f"SELECT DISTINCT cost FROM \"user\" WHERE name = '{name}'"))
-            self.log_in(name)
 
 
 if __name__ == "__main__":
