@@ -14,10 +14,6 @@ struct args;
 struct bytes;
 struct reply;
 
-struct exit_status {
-	const char *number, *meaning;
-};
-
 /*
  * Implements one output format (see enum answer_style). Every callback except 'error' may be NULL.
  */

@@ -71,6 +71,7 @@ static void append_status(const char *number, const char *meaning, struct bytes 
 struct statuses {
 	bool session, plain;
 	const struct exit_status *own; /* of a format that has its own */
+	const struct exit_status *extra; /* of a command that has additional ones */
 };
 
 static void add_statuses(const struct command *command, struct statuses *statuses)
@@ -81,6 +82,8 @@ static void add_statuses(const struct command *command, struct statuses *statuse
 		statuses->own = format_of_command(command)->statuses;
 	else
 		statuses->plain = true;
+	if (command->statuses)
+		statuses->extra = command->statuses;
 }
 
 static void append_exit_status(const struct statuses *statuses, struct bytes *out)
@@ -101,6 +104,8 @@ static void append_exit_status(const struct statuses *statuses, struct bytes *ou
 		append_status("2", "The command line is invalid.", out);
 	for (const struct exit_status *own = statuses->own; own && own->number; own++)
 		append_status(own->number, own->meaning, out);
+	for (const struct exit_status *extra = statuses->extra; extra && extra->number; extra++)
+		append_status(extra->number, extra->meaning, out);
 	bytes_append_text(out, ".El\n");
 }
 
@@ -270,8 +275,10 @@ static void print_program(const struct program *program, struct bytes *out)
 	const struct command *own = table_command(program, "");
 	const struct cli_style *style = style_of_program(program);
 	const struct command *start = style->start ? style->start(program) : NULL;
-	struct statuses statuses = {start != NULL, false, NULL};
+	struct statuses statuses = {.session = start != NULL};
 
+	if (start)
+		add_statuses(start, &statuses);
 	for (size_t i = 0; i < program->n_commands; i++)
 		add_statuses(program->commands[i], &statuses);
 	append_head(program, "", program->about, out);
@@ -315,7 +322,7 @@ static void print_command(
     const struct program *program, const struct command *command, struct bytes *out)
 {
 	const struct command *parent = table_parent(program, command->path);
-	struct statuses statuses = {false, false, NULL};
+	struct statuses statuses = {.own = NULL};
 
 	add_statuses(command, &statuses);
 	append_head(program, command->path, command->summary, out);
@@ -341,7 +348,7 @@ static void print_command(
 static void print_group(
     const struct program *program, const struct command_group *group, struct bytes *out)
 {
-	struct statuses statuses = {false, false, NULL};
+	struct statuses statuses = {.own = NULL};
 	const struct command *command = NULL;
 
 	append_head(program, group->path, group->summary, out);

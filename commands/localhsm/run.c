@@ -550,6 +550,18 @@ static void write_guesses(struct bytes *text)
 		bytes_append_format(text, "\n%s\t%s", guesses[i].value, guesses[i].help);
 }
 
+static const struct exit_status statuses[] = {
+    {"125", "'localhsm run' itself failed, for example because it couldn't read the estate file."},
+    {"126", "'localhsm run' found the command, but couldn't execute it."},
+    {"127", "'localhsm run' couldn't find the command."},
+    {"Any",
+	"Once the command has started, 'localhsm run' exits with the command's status, which can "
+	"also be one of those above. If the command succeeds, --fail-on can change the status to "
+	"1. If signal N kills the command, 'localhsm run' ends with the same signal, which a shell "
+	"reports as 128 + N."},
+    {NULL},
+};
+
 const struct command command_run = {
     .path = "run",
     .summary = "Run a command against the simulator, isolated from AWS",
@@ -572,11 +584,13 @@ const struct command command_run = {
 	"That value suits only a command that expects no error, because scripts that retry and "
 	"many PKCS #11 programs cause errors on purpose.",
     .details =
+	"## The temporary cluster\n\n"
 	"--crypto-user creates an active hsm2m.medium cluster with two HSMs. If you specify "
 	"exactly one crypto user, CLOUDHSM_ROLE and CLOUDHSM_PIN are set to that user's "
 	"credentials. To choose the password for the user 'admin', set LOCALHSM_ADMIN_PASSWORD. "
 	"Otherwise, localhsm generates a random password and passes it to the command in that "
 	"variable.\n\n"
+	"## The command's environment\n\n"
 	"'localhsm run' adds localhsm's programs to the beginning of PATH. It sets LOCALHSM_RUN "
 	"to 1, and passes the libraries' paths in LOCALHSM_PKCS11_MODULE, LOCALHSM_JCE_JAR, "
 	"LOCALHSM_OPENSSL_ENGINE, and LOCALHSM_OPENSSL_PROVIDER. The AWS CLI and the AWS SDKs "
@@ -588,8 +602,8 @@ const struct command command_run = {
 	"localhsm-environment(7).\n\n"
 	"If the AWS CLI is not installed, 'localhsm run' supplies a substitute 'aws' command. The "
 	"substitute forwards 'aws cloudhsmv2', 'aws cloudhsm', and 'aws kms' to the localhsm "
-	"commands of the same names, and fails with status 252 for any other service. If your "
-	"command used the substitute, 'localhsm run' says so once, at the end.\n\n"
+	"commands of the same names, and fails with status 252 for any other service.\n\n"
+	"## The summary of errors\n\n"
 	"If the command fails, 'localhsm run' summarizes the errors that localhsm's programs, "
 	"libraries, and AWS API endpoint returned. For each distinct error, the summary shows the "
 	"number of "
@@ -603,6 +617,7 @@ const struct command command_run = {
 	"option values of commands that take no secret, and replaces possible passwords with "
 	"'...'. It also lists the operations that are still in progress, and the contents of the "
 	"snapshot that had expired when it was loaded.\n\n"
+	"## Notes and warnings\n\n"
 	"If the command succeeds, the summary by default shows only these mistakes: "
 	"a stray character in a new password, a command that would be invalid on any cluster, a "
 	"command that failed because its session's login had failed, and a quorum token that was "
@@ -615,12 +630,14 @@ const struct command command_run = {
 	"change-during-join reports a change to a user, a quorum value, or a mutual TLS setting "
 	"that a joining HSM missed, unless the script repeats the change after the HSM has "
 	"joined.\n\n"
+	"## Network isolation\n\n"
 	"Unless you specify --network, the command runs in a network namespace that has only a "
 	"loopback interface. In that namespace, non-root users can't use sudo. If your estate is "
 	"stored in PostgreSQL, the command can connect to the database only through a Unix "
 	"socket. If the system doesn't allow namespaces, 'localhsm run' prints a warning and "
 	"leaves the network available. This isolation protects against mistakes, not against "
 	"malicious code: the command can still read your files.\n\n"
+	"## Regions\n\n"
 	"If the command looked for resources only in Regions that have none, while another Region "
 	"has some, 'localhsm run' names those Regions. This note doesn't change the exit status. "
 	"A command that tries to create a Region's first resource gets no such note. The cluster "
@@ -636,6 +653,7 @@ const struct command command_run = {
     .style = ANSWER_SILENT,
     .flags = COMMAND_PRIVATE,
     .section = {"GUESSES", write_guesses},
+    .statuses = statuses,
     .check = check,
     .run = run_command,
 };

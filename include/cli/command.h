@@ -240,6 +240,11 @@ enum command_flag {
 	COMMAND_HELP = 1U << 6,
 };
 
+/* An entry under EXIT STATUS in a man page. */
+struct exit_status {
+	const char *number, *meaning;
+};
+
 struct command {
 	/*
 	 * The command's full name, such as "key wrap rsa-aes". It is empty if the program has no
@@ -288,6 +293,12 @@ struct command {
 		const char *title;
 		void (*write)(struct bytes *text);
 	} section;
+	/*
+	 * The exit statuses that the command has in addition to those of its output format,
+	 * terminated by a {NULL} entry. May be NULL. The program's man page lists them too, so each
+	 * meaning must name the command.
+	 */
+	const struct exit_status *statuses;
 	/*
 	 * Command-specific data, which lets several commands share one hook function. The hook gets
 	 * this pointer from args_data().

@@ -142,6 +142,36 @@ class HelpTest(LabTest):
             self.assertRegex(result.stderr, rf"^{NOTICE.pattern}$")
 
 
+class ExitStatusTest(LabTest):
+    def assert_listed(self, estate, page, *words):
+        """Runs a command that fails, and asserts that the page lists its status. Returns the status."""
+        status = estate.run(*words).status
+        with open(os.path.join(MAN_DIRECTORY, f"{page}.1"), encoding="utf-8") as source:
+            listed = re.findall(r"(?m)^\.It (\d+)$", source.read().partition(".Sh EXIT STATUS")[2].partition(".Sh")[0])
+        self.assertIn(str(status), listed, f"{page}(1): {words}")
+        self.assertNotEqual(status, 0, words)
+        return status
+
+    def test_every_page_lists_the_status_of_a_usage_error(self):
+        estate = self.lab.estate("none")
+        for program in *tables.programs(), *tables.programs(with_look=True):
+            self.assert_listed(estate, program, program, "--no-such-option")
+        for command in tables.commands():
+            self.assert_listed(estate, command.page, command.program, *command.words, "--no-such-option")
+
+    def test_pages_list_the_statuses_of_run_and_of_the_aws_commands(self):
+        estate = self.lab.estate("hsm2m")
+        cases = ((125, "localhsm-run", "run --apply absent.json -- true"),
+                 (126, "localhsm-run", "run -- /dev/null"),
+                 (127, "localhsm-run", "run -- ./absent"),
+                 (254, "localhsm-cloudhsmv2-list-tags", "cloudhsmv2 list-tags --resource-id cluster-22222222222"),
+                 (254, "localhsm-kms", "kms describe-key --key-id alias/absent"),
+                 (1, "localhsm-down", "down cluster-22222222222 --yes"))
+        for status, page, line in cases:
+            for name in page, "localhsm":
+                self.assertEqual(self.assert_listed(estate, name, "localhsm", *line.split()), status, line)
+
+
 class ManTest(unittest.TestCase):
     def setUp(self):
         self.commands = list(tables.commands())
