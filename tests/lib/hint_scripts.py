@@ -172,6 +172,10 @@ SCRIPTS = {
     "USER_UNKNOWN key_mgmt_util": Script(
         "sdk3", "", "kmu genSymKey -t 31 -s 16 -l k -u 9",
         "kmu listUsers | grep -E '4.*bob'; kmu genSymKey -t 31 -s 16 -l k -u 4"),
+    "WRAP_TOO_LARGE key_mgmt_util": Script(
+        "sdk3", """kmu genRSAKeyPair -m 2048 -e 65537 -l pair >pair; key=$(grep -oiP 'private key handle: \\K\\d+' pair)
+        wrap() { kmu wrapKey -k $key -w $(grep -oiP 'public key handle: \\K\\d+' pair) -out wrapped "$@"; }""",
+        "wrap -m 8 -t 3", "grep 'Use -m 7' refusal.err; wrap -m 7 -t 3", quotes=False),
     "USER_ID_TAKEN": Script(
         "sdk3", """co 'server 0' "createUser CU carol $P" exit 'server 1' "createUser CU dave $P" """,
         "co 'server 0' 'syncUser 5 1'",
