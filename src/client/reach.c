@@ -149,6 +149,10 @@ static void advise_refused_login(
 		    link->lacks_self
 			? "'user create' and the same password, unless the user is being deleted"
 			: "'user change-password'");
+		if (connection->second_factor && !link->lacks_self)
+			bytes_append_text(text,
+			    " If the user's MFA key differs on that HSM, the admin must instead "
+			    "repeat the last 'user change-mfa token-sign' command for the user.");
 	}
 	if (connection->role == ROLE_ADMIN && remedy != REMEDY_OWN_PASSWORD)
 		bytes_append_text(text, ONLY_ADMIN_ADVICE);

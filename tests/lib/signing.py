@@ -166,6 +166,7 @@ class Member(Asker):
         for line in lines:
             self.write(line)
         out, err = self.watch(last)
+        self.last_stderr = err
         if not out:
             raise AssertionError(f"{command}: {err}")
         return json.loads(out)

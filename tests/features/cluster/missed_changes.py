@@ -168,6 +168,28 @@ class WarningTest(MissedChangeTest):
         users = self.estate.ask("user", "list")["users"]
         self.assertEqual({user["cluster-coverage"] for user in users}, {"full"})
 
+    def test_login_warning_repairs_an_mfa_key_that_an_hsm_missed(self):
+        with Member(self.estate, "admin") as admin, Member(self.estate, "alice", USER_ROLE) as alice:
+            def change_key(pair):
+                answer = admin.change_mfa(pair, "--change-quorum", user="alice", role=USER_ROLE)
+                self.assertEqual(answer["error_code"], 0, answer)
+
+            def warning_of_login():
+                # The login fails if the client asks the outdated HSM first.
+                self.assertTrue(any(alice.login_mfa(alice.pair)["error_code"] == 0 for _ in range(40)))
+                warning = alice.last_stderr
+                alice.data("logout")
+                return warning
+
+            admin.enter()
+            change_key(admin.pair)
+            self.estate.lab_command("fault", "set", "--hsm-id", self.second, "--kind", "lost-write")
+            change_key(alice.pair)
+            self.find()
+            self.expect(warning_of_login(), ENTERED, "repeat the last 'user change-mfa token-sign'")
+            change_key(alice.pair)
+            self.assertEqual(warning_of_login(), "")
+
     def test_quorum_value_missing_from_an_hsm_causes_a_warning(self):
         third = self.join()
         value = ("quorum", "token-sign", "set-quorum-value", "--service", "user", "--value")
