@@ -9,8 +9,8 @@
 
 static const char *const classes[] = {
     [CLASS_USAGE] = "These errors mean that the command line is invalid. The message is printed on "
-		    "standard error. The exit status is 252 for 'localhsm cloudhsmv2' commands, "
-		    "and 2 for other commands.",
+		    "standard error. The exit status is 252 for the commands of 'localhsm "
+		    "cloudhsmv2', 'localhsm kms', and 'localhsm cloudhsm', and 2 for other commands.",
     [CLASS_START] = "These errors prevent a command from starting. The program prints one line "
 		    "that begins with 'Error:' on standard error, and exits with status 1.",
     [CLASS_ANSWER] = "When one of these errors occurs, the command prints a JSON object on "
@@ -22,6 +22,19 @@ static const char *const classes[] = {
 	"254. Each exception can have many different messages. localhsm uses AWS's wording where a "
 	"public example is available. The other messages might be worded differently on AWS. To "
 	"see which of those messages appeared during your tests, run 'localhsm report'.",
+};
+
+/* The subheading for each hundred error numbers, as errors.def groups them. */
+static const char *const areas[] = {
+    [1] = "General errors",
+    [2] = "The command line",
+    [3] = "Configuration and connections",
+    [4] = "Users and logins",
+    [5] = "Keys",
+    [6] = "Cryptographic operations",
+    [7] = "Quorums, MFA, and mutual TLS",
+    [8] = "AWS APIs and CloudHSM Classic",
+    [9] = "The tools of localhsm",
 };
 
 /* Text for a page: what the text would name is shown as dots. */
@@ -43,14 +56,20 @@ static void put(const char *text, struct bytes *out)
 
 static void print_class(enum error_class class, const char *title, struct bytes *out)
 {
-	bytes_append_format(out, ".Ss %s\n", title);
+	size_t area = 0;
+
+	bytes_append_format(out, ".Sh %s\n", title);
 	man_sentences(classes[class], out);
-	bytes_append_text(out, ".Bl -tag -width 10n\n");
 	for (size_t i = 0; error_at(i) != ERR_OK; i++) {
 		enum error_code code = error_at(i);
 
 		if (error_class_of(code) != class)
 			continue;
+		if ((size_t)code / 100 != area) {
+			bytes_append_text(out, area != 0 ? ".El\n" : "");
+			area = (size_t)code / 100;
+			bytes_append_format(out, ".Ss %s\n.Bl -tag -width 10n\n", areas[area]);
+		}
 		bytes_append_format(out, ".It %d %s\n", (int)code, error_name(code));
 		put(error_text(code), out);
 		if (error_is_guess(code))
@@ -91,10 +110,10 @@ int main(void)
 	    "In the messages below, [...] represents text that varies, such as a file name.\n"
 	    "An estate is a simulated AWS account.\n"
 	    "If AWS's wording of a message is unknown, a note below the message says so.\n");
-	print_class(CLASS_ANSWER, "Command errors", &page);
-	print_class(CLASS_START, "Startup errors", &page);
-	print_class(CLASS_USAGE, "Usage errors", &page);
-	print_class(CLASS_API, "API errors", &page);
+	print_class(CLASS_ANSWER, "COMMAND ERRORS", &page);
+	print_class(CLASS_START, "STARTUP ERRORS", &page);
+	print_class(CLASS_USAGE, "USAGE ERRORS", &page);
+	print_class(CLASS_API, "API ERRORS", &page);
 	bytes_append_text(&page, ".Sh SEE ALSO\n");
 	for (size_t i = 0; i < ARRAY_LENGTH(programs); i++) {
 		man_reference(programs[i], &page);

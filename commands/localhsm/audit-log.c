@@ -275,6 +275,7 @@ const struct command command_audit_log = {
 	"key's label if the cluster or one of its backups still has the key. An admin can unlock "
 	"a locked user with 'cloudhsm-cli user change-password'.",
     .details =
+	"## Facts that localhsm adds\n\n"
 	"AWS's own log, which the JSON output imitates, lacks some of these facts. It identifies "
 	"a key only by its handle, never by its label. It doesn't name the user who ran a key "
 	"command. It has the same response for a wrong role as for an unknown user, and doesn't "
@@ -290,6 +291,7 @@ const struct command command_audit_log = {
 	"To find out who copied a key out of a cluster, look for 'key wrapped' and 'key copied out "
 	"for replication'. The second also stands for a masked object that key_mgmt_util "
 	"extracted.\n\n"
+	"## Events\n\n"
 	"In JSON output, each event has a timestamp in milliseconds since the Unix epoch, an HSM "
 	"ID, and a message in AWS's format. To print only the messages, pipe the output through "
 	"jq -r '.data.events[].message'. Each HSM numbers its events consecutively, starting at "
@@ -312,6 +314,7 @@ const struct command command_audit_log = {
 	"both handles. In single-command mode, cloudhsm-cli exits without logging "
 	"out. The CN_CLOSE_SESSION event for that command is written the next time a user logs "
 	"in.\n\n"
+	"## Missing events\n\n"
 	"Each change is saved in the same database transaction as its log event, so every change "
 	"is logged. If the power fails, recent events may be lost for operations that don't "
 	"change stored data, such as logins and key wrapping. If localhsm doesn't know the number "

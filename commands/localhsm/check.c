@@ -171,6 +171,7 @@ const struct command command_check = {
 	"printed last, just above the summary. Text output shows only the first few affected "
 	"resources for each rule, and the other formats show all of them.",
     .details =
+	"## Repairs\n\n"
 	"A finding includes a repair command only if that command is safe. The repair commands "
 	"are independent, so you can skip some or run them in any order. If there is no safe "
 	"command, the finding explains why or tells you what to fix first. Run the check again "
@@ -183,12 +184,14 @@ const struct command command_check = {
 	"interactive', the 'session-command' field contains the line to enter in the session. If "
 	"a repair requires quorum approval, the 'approval' field names the quorum service. Pass "
 	"that name to the --service option of 'quorum token-sign generate'.\n\n"
+	"## Inventories and skipped rules\n\n"
 	"A damaged inventory is reported as a warning, and so is an inventory that is more than "
 	"30 days old. An incomplete inventory produces a finding with the severity 'advice'. In "
 	"JSON output, the 'not-checked' field lists the rules that were skipped because data is "
 	"missing. Some rules need information that localhsm can't access, such as the passwords "
 	"on a real cluster. The 'limits' field lists those rules. A skipped rule doesn't cause "
 	"the check to fail.\n\n"
+	"## Accepting findings\n\n"
 	"To accept a finding, list it in a file and pass that file to --ignore. Each line of the "
 	"file contains a rule name, a resource, and your reason for accepting the finding. Lines "
 	"that begin with # are comments. To ignore only the findings at or below a given "

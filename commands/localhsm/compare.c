@@ -224,6 +224,7 @@ const struct command command_compare = {
 	"can make another possible.\n\n"
 	"Without --check, the exit status is 0 even if the clusters differ.",
     .details =
+	"## Matching and repairs\n\n"
 	"If the clusters are clones, keys are matched by key reference. Otherwise, keys are "
 	"matched by key material, and password hashes are ignored. If several keys have the same "
 	"material, those with the same type, label, and owner are matched first. Wrapping and "
@@ -235,6 +236,7 @@ const struct command command_compare = {
 	"and then replicate it from the source. localhsm suggests deleting the last copy of a key "
 	"only if you specify --delete. If the source has the same key under a different key "
 	"reference, localhsm never suggests deleting it.\n\n"
+	"## Twins and snapshots\n\n"
 	"For a twin, only the data collected from the real cluster is compared. For details, see "
 	"localhsm-pairing(7).\n\n"
 	"With --source-snapshot, the source cluster is read from a snapshot, and no commands are "
@@ -242,6 +244,7 @@ const struct command command_compare = {
 	"snapshot. You can also use this option to compare a twin with a snapshot of the original "
 	"cluster. That comparison ignores key material, passwords, signing keys, and the mutual "
 	"TLS enforcement level.\n\n"
+	"## JSON output\n\n"
 	"In the JSON output, the 'name' field identifies the user, key, service, or trust anchor "
 	"that differs. The 'source' and 'destination' fields contain the two values that were "
 	"compared. The 'member' field gives more detail, such as the name of an attribute. The "

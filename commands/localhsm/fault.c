@@ -306,6 +306,7 @@ const struct command command_fault_set = {
 	"of requests that you specify with --requests. The fault also affects sessions that are "
 	"already open, starting with their next command.",
     .details =
+	"## Kinds of fault\n\n"
 	"With the 'unreachable' fault, the HSM doesn't respond. Its users are logged out, and its "
 	"session keys are lost, even in applications that are idle. The HSM also misses any "
 	"changes that the other HSMs receive in the meantime. It receives missing token keys "
@@ -335,11 +336,13 @@ const struct command command_fault_set = {
 	"fault. After 15 minutes on the simulated clock, the HSM is replaced with a new HSM that "
 	"has the same users and keys as the other HSMs. If the HSM is still being created, its "
 	"creation fails instead, and it stays DEGRADED until you delete it.\n\n"
+	"## Duration and detection\n\n"
 	"The --requests limit applies to the total number of requests that all clients send to "
 	"the affected HSMs in a cluster.\n\n"
 	"The control plane detects only the 'tamper' fault. For all other faults, "
 	"describe-clusters continues to report the HSM as ACTIVE. Deleting an HSM also removes "
 	"its faults.\n\n"
+	"## Luna appliances\n\n"
 	"For a Luna appliance, pass its serial number, IP address, or label to --hsm-id. "
 	"Appliances support only the 'unreachable' and 'tamper' faults. After a 'tamper' fault, "
 	"the appliance is zeroized, and it responds again after 10 minutes.",

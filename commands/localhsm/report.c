@@ -134,6 +134,7 @@ const struct command command_report = {
 	"roll back. The report works with any migration tool, because localhsm identifies copied "
 	"keys by their key material.",
     .details =
+	"## Commands and failures\n\n"
 	"The rest of the report lists every key, the guesses that the rehearsal relied on, the "
 	"failed commands, and the command log. If the command log is long, the report shows only "
 	"how often each command ran. To see the full log, specify --all. The report omits "
@@ -146,6 +147,7 @@ const struct command command_report = {
 	"keys were migrated, the report begins with the number of failed commands and library "
 	"calls. An attempt to read a missing or sensitive key attribute is not counted as a "
 	"failure.\n\n"
+	"## Inconsistent HSMs and twins\n\n"
 	"When AWS adds an HSM, it copies the data from only one of the cluster's HSMs. AWS might "
 	"do the same for a backup or an in-place migration. If that HSM is out of sync, users, "
 	"keys, or settings can be lost. To simulate such losses and list them in the report, run "
@@ -156,6 +158,7 @@ const struct command command_report = {
 	"inventory doesn't contain enough data, the report shows the key's status as 'unknown'. "
 	"The report warns you if dummy signing keys were used in the rehearsal, because the real "
 	"migration requires users to sign with their own private keys.\n\n"
+	"## Estimated duration\n\n"
 	"The report estimates how long the migration would take on AWS. The estimate assumes that "
 	"AWS API operations run one after another. For slow operations, such as creating an HSM, "
 	"localhsm uses its own estimates of the duration. To simulate the same delays, run "

@@ -382,6 +382,7 @@ const struct command command_up = {
 	"cloudhsm-cli commands. If you name your clusters, 'localhsm env' provides their IDs as "
 	"shell variables.",
     .details =
+	"## New clusters and clones\n\n"
 	"For a new cluster, the command creates the cluster and its HSMs, generates a "
 	"certificate authority (CA), and signs the cluster certificate. It then initializes and "
 	"activates the cluster. The CA certificate is saved in the client's etc directory. The "
@@ -393,6 +394,7 @@ const struct command command_up = {
 	"that Region. AWS has no operation that creates a backup on request, so on AWS you must "
 	"add an HSM or wait for the daily backup. With --source-backup-id, the command warns if "
 	"the source has changed since the backup was taken.\n\n"
+	"## Users and quorums\n\n"
 	"The value of --crypto-user has the form NAME:PASSWORD, like the CLOUDHSM_PIN "
 	"environment variable. You can't create users together with a clone or a Luna "
 	"appliance.\n\n"
@@ -400,9 +402,10 @@ const struct command command_up = {
 	"sets the same quorum value for all quorum services. The 'user-keys' output field shows "
 	"the directory that contains the admins' signing keys. Each key is saved as "
 	"CLUSTER_ID/USERNAME.pem, and 'localhsm approve' uses these files automatically. These "
-	"key files aren't encrypted, and they aren't included in snapshots or shared with other "
+	"key files aren't encrypted. Snapshots include them, but they aren't shared with other "
 	"hosts. 'localhsm down' and 'localhsm destroy' keep the key files, because you need "
 	"them if you later restore the cluster from a backup or snapshot.\n\n"
+	"## Luna appliances\n\n"
 	"With --hsm-type luna, the command creates CloudHSM Classic appliances instead of a "
 	"cluster. By default, it creates one appliance in NON_FIPS mode. Each appliance is "
 	"initialized with the admin password. Its partitions are named partition1, partition2, "
