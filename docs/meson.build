@@ -17,6 +17,7 @@ foreach file : [
   'tests/aws/terraform-network.tf',
   'tests/aws/terraform.tf',
   'tests/interop/README.md',
+  'tests/parity/README.md',
 ]
   install_data('..' / file, rename: file, install_dir: doc_dir)
 endforeach

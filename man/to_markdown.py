@@ -2,7 +2,8 @@
 """Converts man pages to Markdown, so that they can be read in the repository.
 
 Each hand-written man/NAME.SECTION becomes docs/man/NAME.SECTION.md. Given an up-to-date build directory, the script
-also converts the pages in BUILT_PAGES, and collects the usage of every cloudhsm-cli command on one page.
+also converts the pages in BUILT_PAGES, collects the usage of every cloudhsm-cli command on one page, and writes the
+index, docs/man/README.md.
 
 mandoc parses each page, and this script converts mandoc's HTML. mandoc's own Markdown isn't used because it turns
 tagged lists into block quotes and has no links.
@@ -22,6 +23,9 @@ ROOT = Path(__file__).resolve().parent.parent
 COMMAND = "python3 man/to_markdown.py"
 # The pages that the build generates, and the source of each one's content.
 BUILT_PAGES = {
+    "localhsm-apply.1": "commands/localhsm/apply.c",
+    "localhsm-drill.1": "commands/localhsm/drill.c",
+    "localhsm-run.1": "commands/localhsm/run.c",
     "localhsm-errors.7": "include/base/errors.def",
     "localhsm-fidelity.7": "include/base/guesses.def, include/base/leniencies.def, and man/print-fidelity.c",
     "localhsm-permissions.7": "src/partition/rules/permission.c",
@@ -33,6 +37,9 @@ with examples, such as `man cloudhsm-cli-key-list`.
 
 [localhsm-permissions(7)](localhsm-permissions.7.md) says who can run each command, and
 [localhsm-errors(7)](localhsm-errors.7.md) lists the errors."""
+INDEX_INTRODUCTION = """\
+These are Markdown copies of localhsm's longer man pages. To read any other page, install localhsm, and run a command
+such as `man localhsm-check`. For guides, see the [manual](../../README.md#manual)."""
 USAGE_COLUMNS = 100
 BLOCK_TAGS = {"section", "h1", "h2", "p", "div", "pre", "dl", "ul", "ol", "table"}
 REFERENCE = re.compile(r"\b([a-z][\w-]*)\((\d)\)")
@@ -43,6 +50,11 @@ BLOCK_MARKER = re.compile(r"^(\d+(?=[.)] )|(?=[#>+-]))")
 
 class UnsupportedMarkup(Exception):
     """A page uses markup that has no conversion, so its content would be lost."""
+
+
+def markdown_name(page: str) -> str:
+    """Returns the file name of a page's copy. A command's page is named after the command, without a section."""
+    return page.removesuffix(".1") + ".md"
 
 
 def escape(text: str) -> str:
@@ -86,7 +98,7 @@ class Converter:
 
     def link(self, reference: re.Match[str]) -> str:
         page = f"{reference[1]}.{reference[2]}"
-        return f"[{reference[0]}]({page}.md)" if page in self.pages else reference[0]
+        return f"[{reference[0]}]({markdown_name(page)})" if page in self.pages else reference[0]
 
     def styled(self, style: str, text: str) -> str:
         if style == "code" and not REFERENCE.fullmatch(text):
@@ -184,7 +196,12 @@ def convert(page: str, source: str, pages: Collection[str]) -> str:
         notice = f"<!-- Generated from man/{page}. Edit that file, and then run: {COMMAND} -->"
     blocks = [notice, f"# {name}({number})", f"{name} - {escape(summary)}"]
     for section in sections:
-        blocks += converter.blocks(section)
+        # mandoc lays out a command's synopsis as a table.
+        usages = [wrap_usage(plain_text(table)) for table in section.findall("table[@class='Nm']")]
+        if usages:
+            blocks += ["## SYNOPSIS", "```text\n" + "\n".join(usages) + "\n```"]
+        else:
+            blocks += converter.blocks(section)
     return "\n\n".join(blocks) + "\n"
 
 
@@ -202,16 +219,31 @@ def wrap_usage(usage: str) -> str:
 
 def command_reference(directory: Path) -> str:
     """Collects the summary and usage from each command's man page, which the build generates from the command table."""
-    index = ["| Command | Summary |", "| --- | --- |"]
+    rows = ["| Command | Summary |", "| --- | --- |"]
     entries = []
     for path in sorted(directory.glob("cloudhsm-cli-*.1"), key=lambda path: path.stem):
         summary, sections = parse(path.read_text(encoding="utf-8"))
         synopsis = sections[0].findall("table")[0]
         name = " ".join(plain_text(words) for words in synopsis.findall(".//*[@class='Cm']"))
-        index.append(f"| [`{name}`](#{name.replace(' ', '-')}) | {escape(summary)} |")
+        rows.append(f"| [`{name}`](#{name.replace(' ', '-')}) | {escape(summary)} |")
         entries += [f"## {name}", escape(summary), f"```text\n{wrap_usage(plain_text(synopsis))}\n```"]
-    head = [built_notice("commands/cloudhsm-cli"), "# cloudhsm-cli commands", COMMANDS_INTRODUCTION, "\n".join(index)]
+    head = [built_notice("commands/cloudhsm-cli"), "# cloudhsm-cli commands", COMMANDS_INTRODUCTION, "\n".join(rows)]
     return "\n\n".join(head + entries) + "\n"
+
+
+def index(sources: Iterable[Path]) -> str:
+    """Lists each converted page with its summary."""
+    rows = ["| Page | Subject |", "| --- | --- |",
+            "| [cloudhsm-cli commands](cloudhsm-cli-commands.md) | The usage of every `cloudhsm-cli` command |"]
+    for source in sorted(sources, key=lambda source: (source.suffix, source.name)):
+        summary, _ = parse(source.read_text(encoding="utf-8"))
+        rows.append(f"| [{source.stem}({source.suffix[1:]})]({markdown_name(source.name)}) | "
+                    f"{escape(summary[0].upper() + summary[1:])} |")
+    return "\n\n".join([built_notice("the man pages"), "# Reference pages", INDEX_INTRODUCTION, "\n".join(rows)]) + "\n"
+
+
+def built_page(build: Path, page: str) -> Path:
+    return build / "man" / "man1" / page if page.endswith(".1") else build / "man" / page
 
 
 def changes(root: Path, build: Path | None) -> dict[Path, str | None]:
@@ -221,11 +253,13 @@ def changes(root: Path, build: Path | None) -> dict[Path, str | None]:
     pages = {source.name for source in sources} | set(BUILT_PAGES)
     wanted: dict[Path, str | None] = {path: None for path in directory.glob("*.[57].md") if path.stem not in pages}
     if build:
-        sources += [build / "man" / page for page in BUILT_PAGES]
+        sources += [built_page(build, page) for page in BUILT_PAGES]
+        wanted[directory / "README.md"] = index(sources)
         wanted[directory / "cloudhsm-cli-commands.md"] = command_reference(build / "man" / "man1")
     for source in sources:
         try:
-            wanted[directory / f"{source.name}.md"] = convert(source.name, source.read_text(encoding="utf-8"), pages)
+            text = convert(source.name, source.read_text(encoding="utf-8"), pages)
+            wanted[directory / markdown_name(source.name)] = text
         except UnsupportedMarkup as error:
             raise SystemExit(f"{source}: {error}.") from error
     return {path: text for path, text in wanted.items()
@@ -239,7 +273,7 @@ def main(arguments: list[str], root: Path = ROOT) -> int:
                         help="an up-to-date build directory; without it, only the hand-written pages are converted")
     options = parser.parse_args(arguments)
     check, build = options.check, options.build
-    if build and not all((build / "man" / name).exists() for name in ["man1", *BUILT_PAGES]):
+    if build and not all(built_page(build, page).exists() for page in BUILT_PAGES):
         parser.error(f"the man pages are missing from {build}. To build them, run: meson compile -C {build}")
     command = f"{COMMAND} {build}" if build else COMMAND
     outdated = changes(root, build)

@@ -1,7 +1,7 @@
 /*
  * Keeps possible secrets out of the commands and error messages that localhsm stores. Unrecognized
  * input is never stored, because it might be a password that was typed in the wrong position.
- * SECURITY.md describes this rule for users.
+ * localhsm-environment(7) describes this rule for users.
  *
  * Pass each argument of a command to redaction_admit(), which decides whether it is safe to store.
  * Then call redaction_append_refusal() or redaction_apply() to remove the unsafe arguments from the

@@ -15,7 +15,8 @@ import sys
 
 import markdown
 
-OTHERS = ["ARCHITECTURE.md", "HACKING.md", "SECURITY.md", "tests/README.md", "tests/interop/README.md"]
+OTHERS = ["ARCHITECTURE.md", "HACKING.md", "SECURITY.md", "tests/README.md", "tests/interop/README.md",
+          "tests/parity/README.md"]
 LINK = re.compile(r"\]\(([^)\s]+)\)")
 ANCHOR = re.compile(r'<a id="([\w-]+)">')
 MARKUP = re.compile(r"<!--.*?-->|</?a\b[^>]*>", re.DOTALL)

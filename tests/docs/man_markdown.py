@@ -56,6 +56,9 @@ class ConversionTest(unittest.TestCase):
         self.assert_converts(".Dl ls \\-l >FILE\n.Bd -literal\n{\n  a_*\n}\n.Ed",
                              "```text\nls -l >FILE\n```\n\n```text\n{\n  a_*\n}\n```")
 
+    def test_a_synopsis_becomes_a_code_block(self):
+        self.assertIn("## SYNOPSIS\n\n```text\none [-a] FILE\n```\n", convert(".Sh SYNOPSIS\n.Nm\n.Op Fl a\n.Ar FILE"))
+
     def test_a_table_is_rejected_instead_of_dropped(self):
         with self.assertRaises(to_markdown.UnsupportedMarkup):
             convert(".Bl -column a b\n.It a Ta b\n.El")
