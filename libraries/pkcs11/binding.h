@@ -12,6 +12,6 @@ enum binding binding_find(void);
  * Returns true if an exported function's return address is in SunPKCS11. binding_find() can't
  * answer that, because a JVM can load other bindings too.
  */
-bool binding_caller_is_sunpkcs11(void *return_address);
+bool binding_caller_is_sunpkcs11(const void *return_address);
 
 #endif

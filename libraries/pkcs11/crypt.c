@@ -17,7 +17,7 @@ static struct operation *operation_of(struct session *session, enum key_purpose 
 }
 
 struct result crypt_init(struct session *session, enum key_purpose purpose,
-    const CK_MECHANISM *given, CK_OBJECT_HANDLE key, void *caller)
+    const CK_MECHANISM *given, CK_OBJECT_HANDLE key, const void *caller)
 {
 	struct operation *operation = operation_of(session, purpose);
 	const struct mechanism *mechanism = mechanism_find(given->mechanism, USE_ENCRYPT);

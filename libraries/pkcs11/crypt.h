@@ -7,9 +7,9 @@
 
 #include "libraries/pkcs11/module.h"
 
-/* Implements C_EncryptInit and C_DecryptInit. 'caller' is that function's return address. */
+/* Implements C_EncryptInit, whose return address is 'caller', and C_DecryptInit. */
 struct result crypt_init(struct session *session, enum key_purpose purpose,
-    const CK_MECHANISM *given, CK_OBJECT_HANDLE key, void *caller);
+    const CK_MECHANISM *given, CK_OBJECT_HANDLE key, const void *caller);
 /*
  * Implements C_Encrypt and C_Decrypt. This function may release the library's mutex while it
  * processes the data.

@@ -11,7 +11,7 @@
 EXPORTED_CALL C_EncryptInit(
     CK_SESSION_HANDLE session, CK_MECHANISM *mechanism, CK_OBJECT_HANDLE key)
 {
-	void *caller = __builtin_return_address(0);
+	const void *caller = __builtin_return_address(0);
 
 	WITH_SESSION(
 	    session, mechanism ? ON_KEY(key, crypt_init(s, KEY_TO_ENCRYPT, mechanism, key, caller))
@@ -45,11 +45,9 @@ EXPORTED_CALL C_EncryptFinal(CK_SESSION_HANDLE session, unsigned char *out, CK_U
 EXPORTED_CALL C_DecryptInit(
     CK_SESSION_HANDLE session, CK_MECHANISM *mechanism, CK_OBJECT_HANDLE key)
 {
-	void *caller = __builtin_return_address(0);
-
-	WITH_SESSION(
-	    session, mechanism ? ON_KEY(key, crypt_init(s, KEY_TO_DECRYPT, mechanism, key, caller))
-			       : refuse_null("pMechanism"));
+	WITH_SESSION(session, mechanism
+				  ? ON_KEY(key, crypt_init(s, KEY_TO_DECRYPT, mechanism, key, NULL))
+				  : refuse_null("pMechanism"));
 }
 
 EXPORTED_CALL C_Decrypt(CK_SESSION_HANDLE session, unsigned char *data, CK_ULONG len,
