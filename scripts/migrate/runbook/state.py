@@ -2,7 +2,7 @@
 
 Released versions wrote the same files, and a new version must be able to finish their interrupted runs. Don't change
 the file names, their formats, or the way that the marker is computed. "localhsm verify" reads the files of
-SavedKeys and the record of finished items.
+SavedKeys and the record of finished items, and computes the source's identity to find out where a rehearsal ran.
 """
 
 from __future__ import annotations

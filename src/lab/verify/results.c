@@ -1,6 +1,7 @@
 /*
  * Reads the files that the runbook saves in the plan's directory: the results CSV, the new
- * cluster's ID, and the users that a new clone inherited.
+ * cluster's ID, and the users that a new clone inherited. A twin has the real cluster's IDs and key
+ * references, so the files of a rehearsal on a twin must never be used for a real inventory.
  */
 #include "lab/verify/private.h"
 
@@ -12,6 +13,7 @@
 #include <string.h>
 
 #define ID_FILE_MAX 4096
+#define IDENTITY_DIGITS 32
 #define CLONE_FILE_MAX ((size_t)1 << 20)
 #define WHITESPACE " \t\r\n"
 
@@ -145,11 +147,10 @@ static const char *path_in_plan_directory(
 	    plan, name, mode, extension);
 }
 
-/* Returns the ID of the cluster that the runbook created, or NULL if no ID was saved. */
-static const char *read_new_cluster(struct verification *verification, const char *mode)
+/* Returns the ID that a file begins with, or NULL if the file is missing or has no ID. */
+static const char *read_id(struct verification *verification, const char *path)
 {
-	const char *path = path_in_plan_directory(verification, "destination", mode, "txt"),
-		   *id = "";
+	const char *id = "";
 	struct error ignored = ERROR_INIT;
 	struct bytes text = BYTES_INIT;
 
@@ -158,6 +159,13 @@ static const char *read_new_cluster(struct verification *verification, const cha
 		    (int)strcspn(bytes_text(&text), " \r\n"), bytes_text(&text));
 	bytes_done(&text);
 	return verify_is_plain_word(id) ? id : NULL;
+}
+
+/* Returns the ID of the cluster that the runbook created, or NULL if no ID was saved. */
+static const char *read_new_cluster(struct verification *verification, const char *mode)
+{
+	return read_id(
+	    verification, path_in_plan_directory(verification, "destination", mode, "txt"));
 }
 
 /*
@@ -210,6 +218,46 @@ static bool has_name(const char *path, const char *name)
 }
 
 /*
+ * Returns the digest by which the runbook's records tell the inventory's source from its twins.
+ * Keep it in sync with Progress.source_identity in scripts/migrate/runbook/state.py.
+ */
+static const char *source_identity(struct verification *verification)
+{
+	const struct verify_side *source = &verification->source;
+	const char *certificate = source->cluster ? or_empty(source->cluster->certificate) : "";
+	struct bytes text = BYTES_INIT;
+	const char *digest;
+
+	bytes_append_format(&text, "%s\n", source->id);
+	bytes_append_base64(&text, certificate, strlen(certificate));
+	bytes_append_char(&text, '\n');
+	digest = verify_sha256(verification, &text);
+	bytes_done(&text);
+	return pool_format(&verification->pool, "%.*s", IDENTITY_DIGITS, digest);
+}
+
+/* Returns true if the directory's rehearsal didn't run on the clusters of a real inventory. */
+static bool was_rehearsed_elsewhere(struct verification *verification)
+{
+	const char *plan = verification->plan_file.path, *identity = source_identity(verification);
+	struct pool *pool = &verification->pool;
+	const char *state = pool_format(pool, "%.*sstate", (int)file_directory_length(plan), plan);
+	const char *latest = read_id(verification,
+	    pool_format(pool, "%s/source-rehearsal-%s", state, verification->source.id));
+	const char *created = read_new_cluster(verification, "rehearsal");
+
+	/* An inventory that an earlier rehearsal saved has its own results file. */
+	if (verification->is_rehearsal ||
+	    (has_name(verification->request.lists, "lists-rehearsal") &&
+		file_exists(pool_format(pool, "%s/terms-rehearsal-%s", state, identity))))
+		return false;
+	if (latest)
+		return strcmp(latest, identity) != 0;
+	/* Releases before 0.12.0 didn't record the source. */
+	return created && !saved_inventory_find_cluster(&verification->listed, created);
+}
+
+/*
  * Decides whether to read the results of the real migration or of a rehearsal, because the plan's
  * directory can contain both. Returns "real" or "rehearsal".
  */
@@ -241,14 +289,17 @@ static const char *choose_results(struct verification *verification, const char 
 	     (at = strstr(at, "lists-")) != NULL; at++)
 		name = pool_format(&verification->pool, "%.*s", (int)strcspn(at, "/"), at);
 	path = path_in_plan_directory(verification, "result", name, "csv");
-	return file_exists(path) ? path
-				 : path_in_plan_directory(verification, "result", mode, "csv");
+	return file_exists(path) && strstr(name, mode)
+		   ? path
+		   : path_in_plan_directory(verification, "result", mode, "csv");
 }
 
 int verify_read_results(
     struct verification *verification, const char **new_cluster, struct error *err)
 {
-	const char *mode = choose_mode(verification);
+	const char *given = verification->request.results;
+	const bool is_elsewhere = was_rehearsed_elsewhere(verification);
+	const char *mode = is_elsewhere ? "real" : choose_mode(verification);
 	const char *path = choose_results(verification, mode);
 	struct error failure = ERROR_INIT;
 	const int rc = read_created_clone(verification, mode, err);
@@ -257,8 +308,14 @@ int verify_read_results(
 		return rc;
 	verification->mode = mode;
 	*new_cluster = read_new_cluster(verification, mode);
-	if (verification->request.results)
-		return read_table(verification, verification->request.results, err);
+	if (given && is_elsewhere && strstr(given + file_directory_length(given), "rehearsal"))
+		return error_raisef(err, ERR_VERIFY,
+		    "The file %s is named after a rehearsal, but the runbook's records don't show "
+		    "that the rehearsal ran on the clusters in this inventory. Omit --results, or "
+		    "specify the results of 'migrate.sh --real'",
+		    given);
+	if (given)
+		return read_table(verification, given, err);
 	if (file_exists(path) && read_table(verification, path, &failure) != 0)
 		verify_add_finding(verification,
 		    &(struct verify_finding){TOPIC_RESULTS, false,
