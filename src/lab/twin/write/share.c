@@ -53,12 +53,15 @@ static int by_material(const void *left, const void *right)
 	return COMPARE(a->record.reference, b->record.reference);
 }
 
+/* Without a key check value, only the owner tells the namesakes of different users apart. */
 static int by_name(const void *left, const void *right)
 {
 	const struct shared_key *a = left, *b = right;
 	const int order = by_evidence(&a->record, &b->record);
+	const uint64_t owner = key_evidence(&a->record).digits ? 0 : FACT(FACT_OWNER);
 
-	return order != 0 ? order : key_order(&a->record, &b->record, BY_NAME | FACT(ATTR_CLASS));
+	return order != 0 ? order
+			  : key_order(&a->record, &b->record, BY_NAME | FACT(ATTR_CLASS) | owner);
 }
 
 /*
@@ -74,20 +77,61 @@ static size_t find_root(size_t *parents, size_t number)
 	return number;
 }
 
-static void join_copies(struct shared_key *items, size_t count, size_t *parents)
+/*
+ * Returns true if keys with the same name are generic secrets that might all be copies of one key.
+ * Within a cluster and its clones, such copies would have the same key reference.
+ */
+static bool may_be_copies(const struct shared_key *keys, size_t count)
 {
-	array_sort(items, count, sizeof(*items), by_name);
-	for (size_t i = 1; i < count; i++) {
-		const size_t one = find_root(parents, *items[i - 1].material);
-		const size_t other = find_root(parents, *items[i].material);
-
-		if (by_name(&items[i - 1], &items[i]) == 0 &&
-		    key_same_material(&items[i - 1].record, &items[i].record, NULL) == MATCH_SAME)
-			parents[one > other ? one : other] = one > other ? other : one;
+	for (const struct shared_key *a = keys; a < keys + count; a++) {
+		for (const struct shared_key *b = keys; b < a; b++) {
+			if ((a->lineage == b->lineage && *a->material != *b->material) ||
+			    key_same_material(&a->record, &b->record, NULL) != MATCH_UNKNOWN)
+				return false;
+		}
 	}
+	return keys->record.spec.type == KEY_GENERIC_SECRET;
 }
 
-static void number_materials(struct pool *pool, struct shared_key *items, size_t count)
+/* Joins keys with the same name. Returns true if it had to assume that they are copies. */
+static bool join_namesakes(const struct shared_key *keys, size_t count, size_t *parents)
+{
+	const bool assumes_copies = may_be_copies(keys, count);
+	bool has_assumed = false;
+
+	for (size_t i = 1; i < count; i++) {
+		const size_t one = find_root(parents, *keys[i - 1].material);
+		const size_t other = find_root(parents, *keys[i].material);
+
+		has_assumed |= assumes_copies && one != other;
+		if (assumes_copies ||
+		    key_same_material(&keys[i - 1].record, &keys[i].record, NULL) == MATCH_SAME)
+			parents[one > other ? one : other] = one > other ? other : one;
+	}
+	return has_assumed;
+}
+
+static void join_copies(
+    struct saved_inventory *saved, struct shared_key *items, size_t count, size_t *parents)
+{
+	bool has_assumed = false;
+
+	array_sort(items, count, sizeof(*items), by_name);
+	for (size_t first = 0, end = 1; end <= count; end++) {
+		if (end == count || by_name(&items[first], &items[end]) != 0) {
+			has_assumed |= join_namesakes(&items[first], end - first, parents);
+			first = end;
+		}
+	}
+	if (has_assumed)
+		reader_note(saved, NULL, "generic secret keys",
+		    "the inventory has no key check values for these keys, so localhsm assumes "
+		    "that keys in different clusters are copies if they have the same owner, "
+		    "label, and length. A real migration compares their key material instead");
+}
+
+static void number_materials(
+    struct saved_inventory *saved, struct pool *pool, struct shared_key *items, size_t count)
 {
 	size_t *parents = pool_array(pool, count + 1, sizeof(*parents));
 	size_t *numbers = pool_array(pool, count + 1, sizeof(*numbers)), n = 0, last = 0;
@@ -99,7 +143,7 @@ static void number_materials(struct pool *pool, struct shared_key *items, size_t
 		n += i == 0 || by_material(&items[i - 1], &items[i]) != 0;
 		*items[i].material = parents[n] = n;
 	}
-	join_copies(items, count, parents);
+	join_copies(saved, items, count, parents);
 	for (size_t i = 1; i <= n; i++)
 		numbers[i] = parents[i] == i ? ++last : numbers[parents[i]];
 	for (size_t i = 0; i < count; i++)
@@ -124,7 +168,7 @@ int twin_number_materials(struct saved_inventory *saved, struct error *err)
 			item->material = &cluster->keys[j].material;
 		}
 	}
-	number_materials(&pool, items, count);
+	number_materials(saved, &pool, items, count);
 	rc = pool_check(&pool, err);
 	pool_done(&pool);
 	return rc;
