@@ -255,9 +255,13 @@ class ClusterRoute(CopyingRoute):
         source_keys, destination_keys = self.final_keys(self.source), self.final_keys(self.destination)
         if source_keys is None or destination_keys is None:
             return  # A missing list is reported with the inventory.
-        if source_keys:
-            check_labels(self.plan, source_keys, destination_keys, self.report)
         recorded = recorded_copies(self.progress, self.options.mode, self.destination.id)
+        if source_keys:
+            copies = {reference: reference for reference in source_keys if self.keeps_references}
+            copies.update((reference, copy) for reference in recorded for copy in recorded[reference]
+                          if copy in destination_keys)
+            copies.update((row.reference, row.new_reference) for row in self.results.rows.values() if row.new_reference)
+            check_labels(self.plan, source_keys, destination_keys, copies, self.report)
         earlier = EarlierCopyCheck(self.plan, self.destination, source_keys, destination_keys, recorded, self.report,
                                    self.source_check.compares_material)
         self.earlier_copies = earlier.check([row.new_reference for row in self.results.rows.values()])

@@ -20,7 +20,7 @@ from .signatures import SignatureTest
 from .source_checks import SourceCheck
 from .state import SavedKeys
 from .temporary import TemporaryKeys
-from .text import listing
+from .text import listing, quoted
 from .transport import Transport
 from .users import require_same_users
 from .waiting import BACKOFF_SECONDS, Waiter
@@ -124,9 +124,15 @@ class Transfer:
             return
         row.new_reference, row.proof = copy.reference, EARLIER_WITNESS if finished.proof == WITNESS else finished.proof
         different = copy_differences(original, copy)
-        if different:
-            self.results.fail_finished(row, f"The migrated key {copy.reference} now differs from the original "
-                                       f"({listing(different)}).")
+        difference = f"The migrated key {copy.reference} now differs from the original ({listing(different)})."
+        if "label" in different and original.has_same_type(copy) and not original.has_other_material(copy):
+            # --repair looks for a copy by its label, so it would copy the key again.
+            self.results.fail(row, f"{difference} The original's label is {quoted(original.label)}. Change the migrated "
+                              "key to match the original, and run the same command again. If someone changed the "
+                              "migrated key on purpose, or if it isn't modifiable, exclude the original with "
+                              f"'localhsm plan --leave-key {row.reference}' instead.")
+        elif different:
+            self.results.fail_finished(row, difference)
         else:
             self.results.succeed(row)
 

@@ -250,6 +250,12 @@ static void add_clash(
 		"On the destination, user %s can see another key (%s) that has the same label. "
 		"Applications might use the wrong key. Change the label of the other key.",
 		clash->user, verify_reference(verification, clash->other)));
+	if (clash->may_be_replacement)
+		verify_add_detail(verification, row,
+		    pool_format(pool,
+			"If the other key replaces the migrated key (%s), change the label of the "
+			"migrated key instead, and exclude it with 'localhsm plan --leave-key %s'.",
+			row->new_reference, row->old_reference));
 }
 
 static void judge_copy(struct verification *verification, const struct planned_key *key,

@@ -10,11 +10,18 @@
 /* This value replaces the username for public keys, which every user can see. */
 #define EVERYBODY ""
 
+/* How a key on the destination got its label. A clash names the key with the lowest value. */
+enum origin {
+	ORIGIN_RETIRED, /* The key is a copy, but its original has another label. */
+	ORIGIN_UNKNOWN, /* The key isn't the copy of any key in the plan. */
+	ORIGIN_MIGRATED /* The key is a copy that has its original's label. */
+};
+
 /* One key that a user would find by searching for a given label and class. */
 struct search_hit {
 	const char *label, *user;
 	enum key_class class;
-	bool is_copy; /* True if the key is the migrated copy of a key in the plan. */
+	enum origin origin;
 	uint64_t reference;
 };
 
@@ -39,17 +46,14 @@ static int after_search(const void *wanted, const void *item)
 	return by_search(wanted, item) >= 0 ? 1 : -1;
 }
 
-/*
- * Sorts search results so that keys that match the same search are adjacent. Within each group,
- * migrated copies come last.
- */
+/* Sorts search results so that keys that match the same search are adjacent. */
 static int by_search_and_origin(const void *a, const void *b)
 {
 	const struct search_hit *x = a, *y = b;
 	int order = by_search(x, y);
 
 	if (order == 0)
-		order = COMPARE(x->is_copy, y->is_copy);
+		order = COMPARE(x->origin, y->origin);
 	return order != 0 ? order : COMPARE(x->reference, y->reference);
 }
 
@@ -71,12 +75,18 @@ static bool has_label(const struct key_record *key)
 	return key_is_described(key) && key->label[0] != '\0';
 }
 
-static void add_key(
-    struct pool *pool, struct search_hits *search_hits, const struct key_record *key, bool is_copy)
+static const char *current_label(const struct planned_key *key)
+{
+	return key->on_source && has_label(key->on_source) ? key->on_source->label
+							   : key->wanted.label;
+}
+
+static void add_key(struct pool *pool, struct search_hits *search_hits,
+    const struct key_record *key, enum origin origin)
 {
 	for (size_t i = 0; has_label(key) && viewer(key, i); i++)
 		*POOL_ADD(pool, search_hits->at, search_hits->count) = (struct search_hit){
-		    key->label, viewer(key, i), key->class, is_copy, key->reference};
+		    key->label, viewer(key, i), key->class, origin, key->reference};
 }
 
 /*
@@ -90,12 +100,31 @@ static void add_source(
 	const struct migration_plan *plan = &verification->plan;
 
 	for (size_t i = 0; i < verification->source.n_keys; i++)
-		add_key(pool, search_hits, &verification->source.keys[i], false);
+		add_key(pool, search_hits, &verification->source.keys[i], ORIGIN_UNKNOWN);
 	for (size_t at = 0; at < plan->n_keys; at++) {
 		const struct planned_key *key = &plan->keys[at];
 
 		if (key->is_required && !(key->on_source && has_label(key->on_source)))
-			add_key(pool, search_hits, &key->wanted, false);
+			add_key(pool, search_hits, &key->wanted, ORIGIN_UNKNOWN);
+	}
+}
+
+static void add_destination(
+    const struct verification *verification, struct pool *pool, struct search_hits *search_hits)
+{
+	const struct verify_side *side = &verification->destination;
+
+	for (size_t i = 0; i < side->n_keys; i++) {
+		if (!side->is_paired[i])
+			add_key(pool, search_hits, &side->keys[i], ORIGIN_UNKNOWN);
+	}
+	for (size_t i = 0; i < verification->plan.n_keys; i++) {
+		const struct planned_key *key = &verification->plan.keys[i];
+
+		if (key->copy)
+			add_key(pool, search_hits, key->copy,
+			    strcmp(key->copy->label, current_label(key)) == 0 ? ORIGIN_MIGRATED
+									      : ORIGIN_RETIRED);
 	}
 }
 
@@ -129,15 +158,14 @@ static void check_key(
 		 * relabeled, and another check reports that.
 		 */
 		if (expected > 0 && actual > expected)
-			key->clash =
-			    (struct label_clash){*search.user ? search.user : wanted->owner,
-				expected, actual, after->at[first].reference};
+			key->clash = (struct label_clash){
+			    *search.user ? search.user : wanted->owner, expected, actual,
+			    after->at[first].reference, after->at[first].origin == ORIGIN_UNKNOWN};
 	}
 }
 
 void verify_find_label_clashes(struct verification *verification)
 {
-	const struct verify_side *side = &verification->destination;
 	const struct migration_plan *plan = &verification->plan;
 	struct search_hits before = {NULL, 0}, after = before;
 	struct pool scratch = {0};
@@ -149,15 +177,15 @@ void verify_find_label_clashes(struct verification *verification)
 	if (plan->kind == DESTINATION_KMS || is_in_place(plan))
 		return;
 	add_source(verification, &scratch, &before);
-	for (size_t i = 0; i < side->n_keys; i++)
-		add_key(&scratch, &after, &side->keys[i], side->is_paired[i]);
+	add_destination(verification, &scratch, &after);
 	array_sort(before.at, before.count, sizeof(*before.at), by_search);
 	array_sort(after.at, after.count, sizeof(*after.at), by_search_and_origin);
 	for (size_t i = 0; !scratch.failed && after.at && i < plan->n_keys; i++) {
 		struct planned_key *key = &plan->keys[i];
 
+		/* If the original was relabeled after the plan, another check reports that. */
 		if ((key->is_required || key->waiver != WAIVER_NONE) && key->copy &&
-		    has_label(&key->wanted))
+		    has_label(&key->wanted) && strcmp(key->wanted.label, current_label(key)) == 0)
 			check_key(key, &before, &after);
 	}
 	verification->pool.failed |= scratch.failed;

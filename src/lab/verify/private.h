@@ -53,7 +53,8 @@ struct label_clash {
 	/* The user who finds too many keys with this label, or NULL if there is no such user. */
 	const char *user;
 	size_t expected, actual;
-	uint64_t other; /* The reference of another key that has the same label. */
+	uint64_t other;          /* The reference of another key that has the same label. */
+	bool may_be_replacement; /* True if that key isn't the copy of any key in the plan. */
 };
 
 struct planned_key {

@@ -158,7 +158,7 @@ class ResumeTest(SmallEstate):
         self.on_other("user0", "key", "set-attribute", "--filter", "attr.label=data", "--name", "label", "--value", "x")
         self.plan_to_other("data")
         self.assertNotIn("already", self.plan["keys"][0]["reason"])
-        self.follow_advice(self.migrate(status=1))
+        self.migrate("--repair", "all")
         self.assertEqual(len(self.keys(self.other)), 2)
 
     def test_non_extractable_copy_of_a_generic_secret_is_not_duplicated(self):

@@ -2,6 +2,7 @@
 """The second round of a migration: one key has been migrated, and a new plan in the same directory has all keys."""
 
 import json
+import pathlib
 import random
 import re
 import shutil
@@ -9,7 +10,7 @@ import time
 
 import lab
 from lab import PASSWORD
-from runbook_case import REGION, SOURCE, Inventory, RunbookTest, login
+from runbook_case import REGION, ROOT, SOURCE, Inventory, RunbookTest, login
 
 ONE_KEY = "--filter", "attr.label=trial"
 EXPIRED_AWS = """#!/bin/sh
@@ -94,6 +95,104 @@ class OptionsTest(Case):
         for options in (), ("--dry-run", "--approve", "0" * 32):
             self.assertIn("differ from the terms", self.migrate(*options, status=1).stderr)
         self.assertEqual(len(self.kms_keys()), 1)
+
+
+class LabelsTest(Case):
+    def setUp(self):
+        super().setUp()
+        self.other = self.add_cluster()
+        self.run_new_plan(*ONE_KEY)
+        (self.copy,), self.original = self.keys(self.other), min(self.before)
+
+    def run_new_plan(self, *options, status=0):
+        self.make_plan("--destination-cluster-id", self.other, *options)
+        return self.migrate(status=status)
+
+    def change(self, cluster, reference, name, value):
+        self.estate.ask("key", "set-attribute", "--filter", f"key-reference={reference}", "--name", name, "--value",
+                        value, "--cluster-id", cluster, as_user=login("user0"))
+
+    def test_after_a_rotation_by_label_the_retired_copy_is_changed_and_not_copied_again(self):
+        retirement = ("label", " =retired"), ("encrypt", "false")
+        for name, value in retirement:
+            self.change(SOURCE, self.original, name, value)
+        self.change(SOURCE, max(self.before), "label", "trial")
+        result = self.run_new_plan(status=1)
+        self.assertEqual(re.findall(r"additional key (0x\w+)", result.stdout), [self.copy])
+        self.assertIn("Change the migrated key to match the original", result.stderr)
+        self.assertNotIn("--repair", result.stdout + result.stderr)
+        self.assertEqual(self.rows()[self.original]["label"], "' =retired")
+        for name, value in retirement:
+            self.change(self.other, self.copy, name, value)
+        self.verify(self.migrate())
+        self.assertMigrated()
+
+    def test_a_replaced_key_can_be_relabeled_and_excluded(self):
+        self.estate.ask("key", "generate-symmetric", "aes", "--label", "trial", "--key-length-bytes", "32",
+                        "--cluster-id", self.other, as_user=login("user0"))
+        advice = re.search(r"--leave-key KEY'.\n.*migrated key (0x\w+), original (0x\w+)", self.migrate(status=1).stdout)
+        self.change(self.other, advice[1], "label", "retired")
+        self.verify(self.run_new_plan("--leave-key", advice[2]))
+
+
+class RehearsalTest(lab.LabTest):
+    """The estate 'real' stands for an AWS account, in which an HMAC key has been migrated to an unrelated cluster."""
+
+    def setUp(self):
+        self.lab.cache_runbook_bytecode()
+        self.real = lab.Estate(self.lab, "real")
+        self.real.lab_command("set", "password-cost", "fast")
+        self.source = self.real.up("source", "--crypto-user", f"alice:{PASSWORD}")["cluster-id"]
+        self.other = self.real.up("other")["cluster-id"]
+        self.people = self.real.write("people", f"admin admin:{PASSWORD}\ncrypto-user alice:{PASSWORD}\n")
+
+    def on(self, cluster, line):
+        return self.real.ask("key", *line.split(), "--cluster-id", cluster, as_user=lab.ALICE)
+
+    def migrate(self, estate, book):
+        return estate.run("localhsm", "run", "--", "bash", self.real.path(f"{book}/migrate.sh"), "--rehearsal",
+                          "--credentials", self.people)
+
+    def collect(self, directory):
+        self.real.run("localhsm", "run", "--", "sh", str(ROOT / "scripts" / "collect"), "--cluster-id", self.source,
+                      "--cluster-id", self.other, "--credentials", self.people, directory, check=True)
+
+    def verify(self, inventory, *options):
+        return self.real.run("localhsm", "verify", "--plan", "book/plan.json", "--inventory", inventory, *options)
+
+    def test_a_twin_assumes_that_an_hmac_key_was_migrated_but_proves_nothing_about_the_real_key(self):
+        generate = "generate-symmetric generic-secret --label mac --key-length-bytes 32"
+        self.on(self.source, generate)
+        self.real.lab_command("plan", self.source, self.other, "--runbook", "first")
+        self.assertEqual(self.migrate(self.real, "first").status, 0)
+        self.on(self.source, "delete --filter attr.label=mac")
+        self.on(self.source, generate)
+        self.collect("before")
+        self.real.lab_command("plan", self.source, self.other, "--inventory", "before", "--runbook", "book")
+
+        twin = lab.Estate(self.lab, "twin")
+        twin.lab_command("set", "password-cost", "fast")
+        notes = twin.lab_command("twin", self.real.path("before"), "--password", PASSWORD).data["differences"]
+        self.assertIn("generic secret keys", [note["what"] for note in notes])
+        result = self.migrate(twin, "book")
+        self.assertEqual(result.status, 0, str(result))
+        self.assertEqual(twin.ask("key", "list", "--cluster-id", self.other, as_user=lab.ALICE)["total_key_count"], 1)
+        self.assertEqual(self.verify("book/lists-rehearsal").status, 0)
+
+        shutil.copytree(self.real.path("before"), self.real.path("lists-rehearsal"))
+        for inventory in "before", "lists-rehearsal":
+            self.assertEqual([key["end"] for key in self.verify(inventory).data["keys"] if key["planned"]], ["gap"])
+        results = list(pathlib.Path(self.real.path("book")).glob("*.csv"))
+        self.assertEqual(len(results), 3)
+        for path in results:
+            self.assertRefused(self.verify("before", "--results", str(path)))
+
+        self.on(self.other, "set-attribute --filter attr.label=mac --name label --value retired")
+        self.assertEqual(self.migrate(self.real, "book").status, 0)
+        self.collect("after")
+        self.assertEqual(self.verify("after").status, 0)
+        self.migrate(twin, "book")
+        self.assertEqual(self.verify("book/lists-rehearsal-2").status, 0)
 
 
 class EarlierCopiesTest(Case):

@@ -249,6 +249,13 @@ class World:
     def rename_key(self, side, label):
         self.on_key(side, label, f"set-attribute --name label --value {self.number('renamed')}")
 
+    def rotate_key(self, side, label):
+        """Renames a key, and gives its label to a new key."""
+        is_rotated = (self.on_key(side, label, f"set-attribute --name label --value {self.number('retired')}")
+                      and self.generate(side, KEYS[label][0], label, label))
+        if is_rotated and side == "source":
+            self.late.add(label)
+
     def share_key(self, side, label):
         self.on_key(side, label, "share --username carol --role crypto-user")
 
@@ -622,7 +629,7 @@ def choose_mishap(chance, route, side):
         operation = chance.choice(["disable-key", "delete-imported-key-material", "schedule-key-deletion"])
         return chance.choice([("harm_kms_key", label, operation)] * 4 + mishaps)
     mishaps += [(name, side, label) for name in ("delete_key", "swap_key", "disable_key", "seal_key", "rename_key",
-                                                 "share_key", "share_key", "miss_change", "harden_key")]
+                                                 "rotate_key", "share_key", "share_key", "miss_change", "harden_key")]
     mishaps += [("unshare_key", side), ("make_key", side, chance.choice(["alice", "carol"])), ("lock_user", side, user),
                 ("make_user", side, chance.choice(["admin", "crypto-user"])),
                 ("delete_user", side, chance.choice(["carol", "officer"]))]
