@@ -13,7 +13,8 @@ from .values import Json
 
 REPLAN = "Run the 'collect' script again, and then create a new plan with 'localhsm plan'."
 NOT_MIGRATED = ("rotate", "stays", "undecided")  # The methods that leave a key or a user on the source.
-QUORUM_SERVICES = ("user", "quorum", "cluster")
+# Commands are printed in this order. Once the "quorum" service has a quorum, changing the others requires approvals.
+QUORUM_SERVICES = ("user", "cluster", "quorum")
 OWNERLESS_KEYS = "only an admin saw "  # How collect reports keys whose owners didn't list them.
 
 

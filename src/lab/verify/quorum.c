@@ -124,10 +124,13 @@ static void compare_value(
 
 void verify_check_quorums(struct verification *verification)
 {
+	/* The 'quorum' service is last, because changes to the other values then need approvals. */
+	static const enum quorum_service services[] = {QUORUM_USER, QUORUM_CLUSTER, QUORUM_QUORUM};
 	const struct verify_side *from = &verification->source, *to = &verification->destination;
 	bool is_compared = verify_shows(to, SHOWN_QUORUM), has_quorum = false;
 
-	for (enum quorum_service service = 0; service < QUORUM_VALUES; service++) {
+	for (size_t i = 0; i < ARRAY_LENGTH(services); i++) {
+		const enum quorum_service service = services[i];
 		const uint64_t wanted = verify_shows(from, SHOWN_QUORUM)
 					    ? from->cluster->quorum[service]
 					    : from->quorum[service];

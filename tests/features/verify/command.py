@@ -392,9 +392,28 @@ class VerifyTest(LabTest):
             else:
                 self.assertFails(label, "differs", "keys-with-label")
                 self.assertIn(reference(700), self.row(label)["detail"])
+                self.assertIn(f"--leave-key {reference(OLD[label])}", self.row(label)["detail"])
         self.migrate("new-clone")
         self.destination.keys.append(make_key(700, "signer", "bob", **public))
         self.assertFails(reference(10), "differs", "keys-with-label")
+
+    def test_after_a_rotation_by_label_the_retired_key_is_the_one_to_relabel(self):
+        for target in "new-clone", "new-cluster":
+            for retired, current in ("orders", "mac"), ("mac", "orders"):
+                self.migrate(target)
+                self.copy_of(retired)["attributes"]["label"] = current
+                self.verify(1)
+                detail = self.row(current)["detail"]
+                self.assertIn(f"another key ({self.copy_of(retired)['key-reference']})", detail)
+                self.assertNotIn("--leave-key", detail)
+
+    def test_a_rotation_after_the_plan_asks_for_a_new_plan_and_not_for_a_new_label(self):
+        self.migrate("new-clone")
+        self.source.keys[OLD["orders"]]["attributes"]["label"] = "retired"
+        for side in self.source, self.destination:
+            side.keys.append(make_key(700, "orders"))
+        self.assertFails("orders", "differs", "label")
+        self.assertIn("Create a new plan", self.row("orders")["detail"])
 
     def test_existing_copy_of_a_key_that_cannot_be_migrated_must_match(self):
         self.migrate("cluster")
@@ -579,6 +598,11 @@ class VerifyTest(LabTest):
             for side in sides:
                 self.plan[side]["quorum-values"]["user"] += 1
             self.assertFinding(status, "quorum", "--service user --value 2")
+
+    def test_the_command_for_the_quorum_service_comes_last(self):
+        self.migrate("cluster")
+        self.source.data = {"quorum-values": {"user": 2, "quorum": 2, "cluster": 2}}
+        self.assertEqual(re.findall(r"--service (\w+)", str(self.verify(0)["findings"])), ["user", "cluster", "quorum"])
 
     def test_destination_cluster_must_match_the_plan(self):
         for target, description, text in (
@@ -843,6 +867,16 @@ class VerifyTest(LabTest):
         self.assertEqual(self.row("orders")["result"], "same")
         self.plan["source"]["twin"] = False
         self.assertFinding(1, "lists", "doesn't match the certificate")
+
+    def test_a_cluster_that_only_a_rehearsal_created_is_not_the_real_destination(self):
+        """Releases before 0.12.0 didn't record the source of a rehearsal."""
+        for record in {}, {f"state/source-rehearsal-{SOURCE}": "0" * 32 + "\n"}:
+            self.migrate("new-clone")
+            self.files = {"result-rehearsal.csv": self.table(), "destination-rehearsal.txt": "cluster-wxyzabcdefg\n",
+                          **record}
+            self.rows = []
+            data = self.verify(0)
+            self.assertEqual((data["destination"]["cluster-id"], data["inputs"].get("results")), (OTHER, None))
 
     def test_changed_key_material_fails_if_the_plan_has_no_certificate(self):
         self.migrate("in-place")
