@@ -122,6 +122,30 @@ class CollectTest(Case):
                 self.assertGap(self.collect(), gap)
                 self.assertEqual(self.files(), self.before)
 
+    def test_a_deleted_user_does_not_keep_the_earlier_files(self):
+        """Carol has no credentials, so every run has missing data, as it does with a connected key store."""
+        self.estate.ask("user", "create", "--username", "carol", "--role", "crypto-user", "--password", PASSWORD,
+                        as_user=lab.ADMIN)
+        self.collect("--mask masked")
+        self.assertGap(self.collect(people=ALICE), "kept the previously saved files")
+        self.assertGap(self.collect("masked", ALICE), "kept the previously saved files", "masked")
+        key, = self.estate.ask("key", "list", as_user=lab.BOB)["matched_keys"]
+        self.estate.ask("key", "delete", "--filter", f"key-reference={key['key-reference']}", as_user=lab.BOB)
+        self.estate.ask("user", "delete", "--username", "bob", "--role", "crypto-user", as_user=lab.ADMIN)
+        self.assertGap(self.collect("--mask lists", ALICE), "kept the previously saved files")
+        self.assertGap(self.collect(people=ALICE), "carol: no credentials")
+        self.assertEqual((self.keys()["listed_by"], self.keys()["total_key_count"]), (["alice"], 3))
+
+    def test_the_keys_that_only_a_deleted_admin_saw_are_kept_until_another_admin_lists_them(self):
+        officer = "--username", "officer", "--role", "admin"
+        self.estate.ask("user", "create", *officer, "--password", PASSWORD, as_user=lab.ADMIN)
+        self.collect("new", f"{ALICE}admin officer:{PASSWORD}\n")
+        self.estate.ask("user", "delete", *officer, as_user=lab.ADMIN)
+        self.assertGap(self.collect("new", ALICE), "kept the previously saved files", "new")
+        self.estate.ask("key", "delete", "--filter", "attr.label=payroll0", as_user=lab.ALICE)
+        self.collect("new", ALICE + ADMIN)
+        self.assertEqual(self.keys("new")["listed_by"], ["admin", "alice"])
+
     def test_outdated_trust_anchors_are_removed(self):
         # The cluster is hsm1.medium, which has no trust anchors. The file is left over from before a rollback.
         self.estate.write("lists/cluster/trust-anchors.json", '{"error_code": 0, "data": {"trust_anchors": []}}')

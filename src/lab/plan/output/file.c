@@ -157,6 +157,8 @@ bool plan_is_unedited_script(const struct bytes *script)
 	    "2e2b589f6e2db40ac5bcf683d71e2c3d88a7228efc20edfd71f53cb23ac0bcb4",
 	    /* Digest of scripts/collect in versions 0.10.0 and 0.11.0. */
 	    "f7dde4db7d016a3e04db72c1f5022f70e3531181f95fbe199b729b79908c8ce5",
+	    /* Digest of scripts/collect in version 0.12.0. */
+	    "74344f14041678ca6331f3cc43f77e90d1568a871483fe171ba20a21c8bae813",
 	};
 	bool found = has_valid_checksum_line(script);
 
