@@ -86,7 +86,7 @@ def first_row(plan: Plan, planned: PlannedKey) -> Row:
 
 def as_text_cell(text: str) -> str:
     """Keeps a spreadsheet from evaluating the text as a formula."""
-    return f"'{text}" if text.startswith(("=", "+", "-", "@", "\t", "\r")) else text
+    return f"'{text}" if text.lstrip(" ").startswith(("=", "+", "-", "@", "\t", "\r")) else text
 
 
 class Results:
