@@ -9,7 +9,7 @@ foreach name, pages : {
   'cluster': {'docs/clusters': 0, 'docs/sessions': 2, 'docs/check': 0, 'docs/faults': 0, 'docs/lab': 0,
     'docs/quorum': 5, 'docs/troubleshooting': 0, 'docs/sdk3': 0, 'docs/classic': 0, 'docs/examples': 1,
     'docs/fidelity': 0, 'docs/performance': 0, 'docs/upgrading': 0},
-  'migration': {'docs/twin': 0, 'docs/plan': 0, 'docs/migrating': 1, 'docs/runbook': 1,
+  'migration': {'docs/twin': 0, 'docs/plan': 0, 'docs/migrating': 1, 'docs/runbook': 0,
     'docs/report': 0, 'docs/verify': 0},
   'run': {'docs/run': 2, 'docs/ci': 4, 'docs/containers': 3, 'docs/drill': 0},
   'aws': {'docs/kms': 0, 'docs/scripts': 1, 'docs/aws': 2},
