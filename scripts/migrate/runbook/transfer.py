@@ -127,9 +127,9 @@ class Transfer:
         difference = f"The migrated key {copy.reference} now differs from the original ({listing(different)})."
         if "label" in different and original.has_same_type(copy) and not original.has_other_material(copy):
             # --repair looks for a copy by its label, so it would copy the key again.
-            self.results.fail(row, f"{difference} The original's label is {quoted(original.label)}. Change the migrated "
-                              "key to match the original, and run the same command again. If someone changed the "
-                              "migrated key on purpose, or if it isn't modifiable, exclude the original with "
+            self.results.fail(row, f"{difference} The original's label is {quoted(original.label)}. Change the "
+                              "migrated key to match the original, and run the same command again. If someone changed "
+                              "the migrated key on purpose, or if it isn't modifiable, exclude the original with "
                               f"'localhsm plan --leave-key {row.reference}' instead.")
         elif different:
             self.results.fail_finished(row, difference)

@@ -130,9 +130,27 @@ class LabelsTest(Case):
     def test_a_replaced_key_can_be_relabeled_and_excluded(self):
         self.estate.ask("key", "generate-symmetric", "aes", "--label", "trial", "--key-length-bytes", "32",
                         "--cluster-id", self.other, as_user=login("user0"))
-        advice = re.search(r"--leave-key KEY'.\n.*migrated key (0x\w+), original (0x\w+)", self.migrate(status=1).stdout)
+        summary = self.migrate(status=1).stdout
+        advice = re.search(r"--leave-key KEY'.\n.*migrated key (0x\w+), original (0x\w+)", summary)
         self.change(self.other, advice[1], "label", "retired")
         self.verify(self.run_new_plan("--leave-key", advice[2]))
+
+
+class QuorumAdviceTest(RunbookTest):
+    def test_the_command_for_the_quorum_service_comes_last(self):
+        inventory = Inventory(random.Random(1), 1, "hsm2m.medium")
+        inventory.add("trial")
+        self.make_estate(inventory)
+        self.estate.ask("user", "create", "--username", "officer", "--role", "admin", "--password", PASSWORD,
+                        as_user=login("admin"))
+        self.credentials += f"admin officer:{PASSWORD}\n"
+        self.estate.lab_command("approve", "--register", f"admin:{PASSWORD}", "--register", f"officer:{PASSWORD}")
+        services = ["user", "cluster", "quorum"]
+        for service in services:
+            self.estate.ask("quorum", "token-sign", "set-quorum-value", "--service", service, "--value", "2",
+                            as_user=login("admin"))
+        self.make_plan("--destination-cluster-id", self.add_cluster())
+        self.assertEqual(re.findall(r"set-quorum-value --service (\w+)", self.migrate().stdout), services)
 
 
 class RehearsalTest(lab.LabTest):
