@@ -36,31 +36,14 @@ static const char environment[] =
     "the destination cluster.\n"
     "DESTINATION_CLOUDHSM_PIN\tThe credentials for the destination cluster, in the form "
     "username:password.\n"
-    "LOCALHSM_HOME\tThe directory that stores the estate. The default is $XDG_STATE_HOME/localhsm "
-    "or ~/.local/state/localhsm.\n"
-    "CLOUDHSM_CONFIG_FILENAME\tA configuration file to use instead of the one that configure-cli "
-    "writes. A relative path is resolved from the current directory. The --config option of "
-    "'interactive' overrides this variable. configure-cli always ignores the variable, and "
-    "cloudhsm-cli ignores it in strict mode.\n"
-    "LOCALHSM_CLIENT\tThe client directory, which contains the configuration and logs. By default, "
-    "the program uses your private client directory ($LOCALHSM_HOME/client) if a cluster is "
-    "configured there. Otherwise, it looks for a configured cluster under the installation prefix, "
-    "such as /opt/cloudhsm.\n"
-    "EDITRC\tA file with line editor settings to use instead of ~/.editrc.\n"
-    "LOCALHSM_ERROR_DETAIL\tSet this variable to 1 to print the number, name, and hint of each "
-    "error. JSON output contains these details in an additional field named error. For errors "
-    "without JSON output, such as a failed connection, the details are printed on standard error.";
+    "EDITRC\tA file with line editor settings to use instead of ~/.editrc.\n\n"
+    "LOCALHSM_HOME, LOCALHSM_CLIENT, and CLOUDHSM_CONFIG_FILENAME select the estate and the "
+    "configuration, and LOCALHSM_ERROR_DETAIL=1 adds a hint to each error. For details, see "
+    "localhsm-environment(7).";
 
 static const char files[] =
-    "etc/cloudhsm-cli.cfg\tThe configuration file, which lists the clusters, HSM addresses, and "
-    "log settings. The path is relative to the client directory. Both configure-cli and 'localhsm "
-    "up' write this file.\n"
-    "etc/customerCA.crt\tThe default location of the CA certificate that signed the cluster's "
-    "certificate. The client connects only to HSMs whose certificate was signed by this CA.\n"
-    "run/cloudhsm-cli.log\tThe default log file. The date is appended to the file name. If you "
-    "can't write to this file, the log goes to your private client directory instead.\n"
-    "run/cloudhsm-cli.history\tThe command history of interactive sessions. Passwords and mistyped "
-    "lines aren't saved.";
+    "The configuration file etc/cloudhsm-cli.cfg, the CA certificates, the log, and the command "
+    "history are in the client directory. See FILES in localhsm-environment(7).";
 
 static const char line_editing[] =
     "On a terminal, an interactive session supports these keys. Other cursor and function keys are "
@@ -197,45 +180,10 @@ static const char key_attributes[] =
     "support it.";
 
 static const char client_sdk_3[] =
-    "The Client SDK 3 tools, cloudhsm_mgmt_util and key_mgmt_util, work only with hsm1.medium. The "
-    "following list shows the cloudhsm-cli replacement for each of their commands. To convert a "
-    "whole script, use 'localhsm translate'.\n\n## Logins and users\n\n"
-    "loginHSM\tUse 'login' in an interactive session. For single commands, set CLOUDHSM_ROLE and "
-    "CLOUDHSM_PIN.\n"
-    "logoutHSM\tlogout\n"
-    "getHSMInfo, info\tcluster hsm-info\n"
-    "listUsers\tuser list\n"
-    "createUser\tuser create\n"
-    "deleteUser\tuser delete\n"
-    "changePswd\tuser change-password\n\n## Managing keys\n\n"
-    "genSymKey\tUse 'key generate-symmetric aes' for -t 31, and 'key generate-symmetric "
-    "generic-secret' for -t 16. cloudhsm-cli can't generate 3DES keys (-t 21), but you can import "
-    "them with 'key unwrap' and --key-type-class des3.\n"
-    "genRSAKeyPair\tkey generate-asymmetric-pair rsa\n"
-    "genECCKeyPair\tUse 'key generate-asymmetric-pair ec', and replace -i with --curve. Curve 2 is "
-    "secp256r1, 13 is secp224r1, 14 is secp384r1, 15 is secp521r1, and 16 is secp256k1.\n"
-    "findKey, findSingleKey\tkey list\n"
-    "getAttribute, getKeyInfo\tkey list --verbose\n"
-    "setAttribute\tkey set-attribute\n"
-    "shareKey\tkey share, key unshare\n"
-    "deleteKey\tkey delete\n\n## Transferring and using keys\n\n"
-    "wrapKey, unWrapKey\tUse 'key wrap' and 'key unwrap', and replace -m with a subcommand. "
-    "Mechanism 4 is aes-pkcs5-pad, 5 is aes-no-pad, 6 is aes-zero-pad, 7 is rsa-aes, 8 is "
-    "rsa-oaep, 10 is aes-gcm, 11 is cloudhsm-aes-gcm, and 12 is rsa-pkcs. Replace -t with "
-    "--hash-function and a matching --mgf. Hash 2 is sha1, 3 is sha256, 4 is sha384, 5 is sha512, "
-    "and 6 is sha224. Replace -tag_size, which is in bytes, with --tag-length-bits. Wrapped key "
-    "files have no header, as if you had specified -noheader.\n"
-    "exSymKey, exportPrivateKey\tUse 'key wrap aes-pkcs5-pad', which corresponds to -m 4. "
-    "cloudhsm-cli can't export secret or private keys in plaintext.\n"
-    "imSymKey, importPrivateKey\tUse 'key unwrap'. cloudhsm-cli can't import secret or private "
-    "keys in plaintext.\n"
-    "exportPubKey\tkey generate-file --encoding pem\n"
-    "importPubKey\tkey import pem\n"
-    "getCaviumPrivKey\tkey generate-file --encoding reference-pem\n"
-    "sign, verify\tUse 'crypto sign' and 'crypto verify', and replace -m with a subcommand. "
-    "Mechanisms 0 to 4 are rsa-pkcs, 5 to 9 are rsa-pkcs-pss, and 15 to 19 are ecdsa. An ECDSA "
-    "signature consists of raw r and s values instead of DER.\n"
-    "extractMaskedObject, insertMaskedObject, syncKey\tkey replicate";
+    "The Client SDK 3 tools, cloudhsm_mgmt_util and key_mgmt_util, work only with hsm1.medium. "
+    "For the cloudhsm-cli replacement of each of their commands, see localhsm-sdk3(7). To convert "
+    "a whole script, use 'localhsm translate'. In cloudhsm-cli, an ECDSA signature consists of raw "
+    "r and s values instead of DER.";
 
 static const char examples[] =
     "Create a cluster and a crypto user:\n\n"
@@ -255,8 +203,8 @@ static const char examples[] =
     "  END";
 
 static const char see_also[] =
-    "cloudhsm_mgmt_util(1), configure-cli(1), key_mgmt_util(1), localhsm(1), localhsm-errors(7), "
-    "localhsm-permissions(7), localhsm-policy(7)\n\n"
+    "cloudhsm_mgmt_util(1), configure-cli(1), key_mgmt_util(1), localhsm(1), "
+    "localhsm-environment(7), localhsm-errors(7), localhsm-permissions(7), localhsm-policy(7)\n\n"
     "The guides are in share/doc/localhsm under the installation prefix. Start with README.md.";
 
 static const char caveats[] =

@@ -24,17 +24,11 @@ static const struct mistake one_cluster_mistakes[] = {
 
 static const struct manual_section manual[] = {
     {"ENVIRONMENT",
-	"LOCALHSM_CLIENT\tThe client directory, which contains the configuration and logs. By "
-	"default, the program uses your private client directory ($LOCALHSM_HOME/client) if a "
-	"cluster is configured there. Otherwise, it uses the installation prefix, such as "
-	"/opt/cloudhsm, if you can write to the prefix's etc and run directories. If neither "
-	"applies, the program creates your private client directory.\n"
+	"LOCALHSM_CLIENT\tThe client directory, which contains the configuration and logs.\n"
 	"LOCALHSM_HOME\tThe directory of the estate in which clusters are looked up. The default "
 	"is $XDG_STATE_HOME/localhsm or ~/.local/state/localhsm.\n\n"
-	"If you run the program with sudo and LOCALHSM_HOME is unset, it uses your home directory "
-	"instead of root's. New files then belong to you. If sudo removed a variable that selects "
-	"a different directory, the program exits with an error. The error shows how to preserve "
-	"the variable, for example with 'sudo -E'."},
+	"For the default client directory, and for the directories that the program uses under "
+	"sudo, see localhsm-environment(7)."},
     {"FILES",
 	"etc/cloudhsm-cli.cfg\tThe JSON configuration file. The path is relative to the client "
 	"directory. You can edit the file by hand, and localhsm keeps any settings that it doesn't "
@@ -43,9 +37,8 @@ static const struct manual_section manual[] = {
 	"--hsm-ca-cert. If your private client directory doesn't contain this file, the file under "
 	"the installation prefix is used.\n"
 	"run/cloudhsm-cli.log\tThe default log file, which --log-file overrides. If logs are "
-	"rotated, a timestamp is appended to the name, as in cloudhsm-cli.log.2026-11-20. When a "
-	"log file reaches 16 MiB, localhsm appends .1 to its name and starts a new file. Only the "
-	"most recent .1 file is kept. This limit doesn't apply if the log file is a symbolic link."},
+	"rotated, a timestamp is appended to the name, as in cloudhsm-cli.log.2026-11-20. For the "
+	"size limit, see localhsm-environment(7)."},
     {"SETTINGS",
 	"If a configuration file lists several clusters, the configure programs can't change its "
 	"settings, so edit the file. The file has the following objects, where N is the cluster's "

@@ -108,10 +108,9 @@ const struct command command_destroy = {
 	"history of interactive sessions. If a configuration entry has an IP address but no "
 	"cluster ID, that entry is also kept. To replace the entry, run 'configure-cli -a <HSM "
 	"IP>'.\n\n"
-	"The next 'localhsm up' command starts with an empty estate. It replaces customerCA.crt, "
-	"and configures the libraries and Client SDK 3 for the new cluster. If you supplied your "
-	"own CA certificate, 'localhsm up' keeps that file and doesn't configure the libraries or "
-	"Client SDK 3.",
+	"The next 'localhsm up' command starts with an empty estate, and updates the remaining "
+	"client configuration files for the new cluster. For details, see "
+	"localhsm-environment(7).",
     OPTIONS(options),
     EXAMPLES({{"Delete the estate and everything in it", "destroy --yes"}}),
     .reply = &removal_answer,

@@ -435,9 +435,8 @@ const struct command command_plan = {
 	"performs the migration and verifies each key. The runbook requires Python 3.7 or later. "
 	"To rehearse the migration, run 'localhsm run -- bash DIR/migrate.sh --rehearsal "
 	"--credentials FILE'. The runbook has been tested only against the localhsm simulator, "
-	"never against AWS. If the --runbook directory already contains a plan.json file, the "
-	"command replaces that file. If the runbook has already used the old plan to change a "
-	"cluster, the command first saves the old plan as plan-DATE.json.",
+	"never against AWS. If the --runbook directory already contains a plan, the command "
+	"replaces that plan, as localhsm-migration(7) describes.",
     OPTIONS(options),
     EXAMPLES({
 	{"Show which keys can be migrated to KMS",

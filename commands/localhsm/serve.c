@@ -455,14 +455,8 @@ const struct command command_serve = {
 	"'localhsm status --output html' and refreshes automatically. The page's URL is printed "
 	"on standard error. The URL contains a random access token, so you don't need AWS "
 	"credentials to view the page. The token changes each time the server starts.\n\n"
-	"GET /health returns status 200 if the estate is readable and 503 if it isn't, and "
-	"doesn't require a signature. GET /metrics returns the same output as 'localhsm "
-	"metrics'.\n\n"
-	"The server rejects cross-origin requests from web pages. If a request has no "
-	"Authorization header, the server also checks its Host header. The host must be "
-	"localhost, an IP address, or a name that you specified with --allow-host. This host "
-	"check doesn't apply to /health. Without a secret access key, the server can't verify "
-	"signatures, so it checks the Host header of every request for /metrics.",
+	"For the routes /health and /metrics, and for the server's checks of the Host and Origin "
+	"headers, see localhsm-endpoint(7).",
     OPTIONS(options),
     EXAMPLES({
 	{"Print the environment variables that AWS clients need", "serve --print-env"},

@@ -235,9 +235,8 @@ const struct command command_snapshot_load = {
 	"leave' first.\n\n" AGING_HELP,
     .details =
 	"The snapshot's signing keys are added to the estate's user-keys directory. Existing key "
-	"files are never overwritten: each registered key gets the name USERNAME.pem, and a file "
-	"that had that name gets a numbered name. A warning names the users whose signing keys "
-	"are still missing.\n\n"
+	"files are never overwritten, but can be renamed, as FILES in localhsm-estate(5) "
+	"describes. A warning names the users whose signing keys are still missing.\n\n"
 	"A snapshot doesn't include the client configuration. If this host has no configuration, "
 	"the command creates one for the clusters in the snapshot, and shows its path in the "
 	"'config' output field. The command also rewrites the configuration if the restored "

@@ -109,13 +109,6 @@ const struct command command_verify = {
 	"outdated. Even if verification passes, some keys might exist only on the source. Before "
 	"you delete the source cluster, check the key counts at the top of the output. For all "
 	"rules, see localhsm-verification(7).",
-    .details =
-	"The command checks that each migrated key exists on every HSM in the destination cluster. "
-	"The migrated key must also have the same attributes and key material as the source key. "
-	"Key material is compared by using public keys, key check values, or the runbook's results "
-	"file. Users, MFA, registered signing keys, quorum values, and trust anchors for mutual "
-	"TLS are also compared. If the destination has stricter security settings than the source "
-	"but is still usable, localhsm reports the difference but doesn't treat it as a failure.",
     OPTIONS(options),
     EXAMPLES({
 	{"Verify a migration after the runbook has finished",
