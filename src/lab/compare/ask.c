@@ -39,8 +39,8 @@ static void check_users_exist(const struct compare *compare, enum side to,
 		return;
 	error_raisef(refusal, ERR_LAB,
 	    compare_is_disputed(compare, to, missing)
-		? "User %s is inconsistent across the %s's HSMs. Repair the user before you copy "
-		  "the key"
+		? "User %s is inconsistent across the %s's HSMs. Repair the user on the real "
+		  "cluster before you copy the key"
 		: "The key can't be copied until crypto user %s exists on every HSM of the %s "
 		  "cluster",
 	    missing, to == SIDE_SOURCE ? "source" : "destination");

@@ -140,8 +140,7 @@ static int remove_approver(struct compare *compare, const struct user_step *step
 	if (rc != 0)
 		return rc;
 	apply_earlier_commands(compare);
-	/* Every HSM of a twin has every user, but some of the real HSMs might reject these users.
-	 */
+	/* Don't count a twin's inconsistent users, because a real HSM might reject them. */
 	for (size_t i = 0; i < cluster->n_users; i++)
 		cluster->users[i].spread.is_deleted |= cluster->users[i].is_disputed;
 	user->spread.is_deleted = true;

@@ -370,10 +370,8 @@ static bool reject_changes(const struct merged_pair *pair, const struct key_obje
 		 (compare_looks_masked(&source->view) || compare_looks_masked(&destination->view)))
 		error_raisef(refusal, ERR_LAB,
 		    "The key's label or ID looks like a placeholder, so it isn't safe to change "
-		    "the "
-		    "real key. If you ran 'collect' with --mask, collect a new inventory without "
-		    "that "
-		    "option, and create the twins again in an empty estate");
+		    "the real key. If you ran 'collect' with --mask, collect a new inventory "
+		    "without that option, and create the twins again in an empty estate");
 	return refusal->code != ERR_OK;
 }
 

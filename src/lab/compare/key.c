@@ -238,7 +238,7 @@ static int share(struct object_pair *pair, struct key_difference *difference, st
 
 	if (compare_is_disputed(pair->compare, SIDE_DESTINATION, difference->member)) {
 		difference->reason = "This user is inconsistent across the destination's HSMs. "
-				     "Repair the user before you share the key";
+				     "Repair the user on the real cluster before you share the key";
 		return 0;
 	}
 	if (!compare_is_ready(pair->compare, SIDE_DESTINATION, difference->member)) {

@@ -163,8 +163,7 @@ const char *compare_doubt_fix(const struct compare *compare, enum fix fix);
  * exist. Otherwise, returns an explanation of the problem.
  */
 const char *compare_doubt_user(const struct compare *compare, enum side side, const char *name);
-/* Returns true if the user is inconsistent on the real cluster, which the twin's HSMs don't show.
- */
+/* Returns true if the cluster is a twin, and the user is inconsistent on the real cluster. */
 bool compare_is_disputed(const struct compare *compare, enum side side, const char *name);
 /* Returns an explanation if the real key's HSMs might disagree about its label, or else NULL. */
 const char *compare_doubt_label(const struct key_record *key);
