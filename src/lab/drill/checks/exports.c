@@ -333,8 +333,8 @@ int exports_check(const struct setup *setup, size_t number, const struct drill_s
 	else if (loss == LOSS_NOT_SAVED)
 		detail = pool_format(setup->pool,
 		    "is lost. None of the files that the command wrote contains an exported copy "
-		    "of the key. The drill found only %zu exported %s in those files, but "
-		    "expected %zu",
+		    "of the key. The drill found only %zu exported %s in those files, compared "
+		    "with %zu in the baseline run",
 		    COUNTED(actual.n_saved, "key"), expected->n_saved);
 	else if (is_complete && actual.n_wrapped >= expected->n_wrapped &&
 		 lacks_envelope(&envelopes, &setup->envelopes))

@@ -225,8 +225,7 @@ static void append_warnings(const struct drill_view *view, struct bytes *out)
 	if (drill_count_lacking_login(view->drill) > 0)
 		bytes_append_format(out,
 		    " In %zu %s, the application stayed down only because an outage ended its "
-		    "login, "
-		    "which is the guess %s.",
+		    "login, which is the guess %s.",
 		    COUNTED(drill_count_lacking_login(view->drill), "trial"),
 		    guess_name(GUESS_PKCS11_LOGIN_AFTER_OUTAGE));
 	if (scenario_hides_failures(view->drill))
@@ -410,7 +409,8 @@ static void append_trial_caveat(const struct drill *drill, size_t index, struct 
 		bytes_append_text(out,
 		    "The command deletes HSMs, and a cluster ends without any. The drill reads a "
 		    "cluster's users and keys from its HSMs, so that cluster's contents weren't "
-		    "compared. To compare them, drill a version of the command that keeps an HSM.");
+		    "compared. If the command changes those contents, drill a version of it that "
+		    "leaves an HSM in that cluster.");
 	else
 		bytes_append_text(out,
 		    "The drill didn't test what happens if you rerun the command while an HSM "
