@@ -127,6 +127,7 @@ static EVP_PKEY *load_members(const struct extent *members)
 	struct bytes header = BYTES_INIT;
 	struct secret whole = SECRET_INIT;
 	PKCS8_PRIV_KEY_INFO *info = NULL;
+	const ASN1_OBJECT *algorithm;
 	const unsigned char *at;
 	EVP_PKEY *key = NULL;
 
@@ -136,8 +137,10 @@ static EVP_PKEY *load_members(const struct extent *members)
 		goto out;
 	at = whole.data;
 	info = d2i_PKCS8_PRIV_KEY_INFO(NULL, &at, (long)whole.len);
-	if (info)
-		key = EVP_PKCS82PKEY(info);
+	at = whole.data;
+	/* EVP_PKCS82PKEY() is much slower in OpenSSL 3.0, which tries every key type's decoder. */
+	if (info && PKCS8_pkey_get0(&algorithm, NULL, NULL, NULL, info) == 1)
+		key = d2i_PrivateKey(OBJ_obj2nid(algorithm), NULL, &at, (long)whole.len);
 out:
 	PKCS8_PRIV_KEY_INFO_free(info);
 	secret_done(&whole);
