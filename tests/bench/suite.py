@@ -31,8 +31,8 @@ def compare(what, ours, others):
 
 
 def suite_on_localhsm(bench, program):
-    return bench.cost(program, "run", "--strict", "--no-warn", "repeated-login", "--crypto-user", PIN, "--",
-                      *SUITE).seconds
+    return bench.cost(program, "run", "--strict", "--no-warn", "repeated-login", "--crypto-user", PIN, "--", *SUITE,
+                      user={"TMPDIR": bench.estate.work}).seconds
 
 
 def suite_on_softhsm(bench):
@@ -51,11 +51,13 @@ def wrap(bench, module, env):
 def main(other=None):
     with lab.Lab() as made:
         bench = Bench(made)
+        # Unlike the fixture's copy, the built program finds its libraries.
+        program = next(path for path in lab.built("LOCALHSM_TEST_PROGRAMS", "{}") if path.endswith("/localhsm"))
         title("Work", "localhsm", "Compared with", "Ratio")
         others = {"SoftHSM 2": lambda: suite_on_softhsm(bench)}
         if other:
             others[other] = lambda: suite_on_localhsm(bench, os.path.abspath(other))
-        compare("The suite, with its setup", lambda: suite_on_localhsm(bench, "localhsm"), others)
+        compare("The suite, with its setup", lambda: suite_on_localhsm(bench, program), others)
         compare("An RSA-OAEP wrap, processor time", lambda: wrap(bench, bench.library, {"BESIDE_PIN": PIN}),
                 {"SoftHSM 2": lambda: wrap(bench, bench.module, {"SOFTHSM2_CONF": bench.softhsm})})
 
