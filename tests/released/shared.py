@@ -145,6 +145,11 @@ class Version0120Test(Version060Test):
     SLOW = released.Version0120Test.SLOW
 
 
+class Version0130Test(Version060Test):
+    ARCHIVE, ANSWERS = released.Version0130Test.ARCHIVE, released.Version0130Test.ANSWERS
+    SLOW = released.Version0130Test.SLOW
+
+
 class Version050Test(Dumped, lab.LabTest):
     ARCHIVE, ANSWERS = released.Version050Test.ARCHIVE, released.Version050Test.ANSWERS
     SLOW = released.Version050Test.SLOW
