@@ -755,11 +755,11 @@ static void write_details(struct bytes *text)
 	    "If the baseline wraps a key and then deletes that key, the key is lost in a trial "
 	    "that deletes it without exporting it, or that overwrites its only export. That "
 	    "doesn't apply if the key material is still in a cluster or in KMS. If the baseline "
-	    "wraps the key under a session "
-	    "key and exports that session key, the trial must export the session key too. The "
-	    "drill doesn't test whether an exported key can still be unwrapped if the command "
-	    "replaced the wrapping key. A trial also fails if the command reports success, but a "
-	    "file that it normally writes to the working directory is missing or empty.",
+	    "wraps the key under a session key and exports that session key, the trial must "
+	    "export the session key too. The drill doesn't test whether an exported key can still "
+	    "be unwrapped if the command replaced the wrapping key. A trial also fails if the "
+	    "command reports success, but a file that it normally writes to the working directory "
+	    "is missing or empty.",
 
 	    "The drill also checks that the command doesn't lose a password that it sets. The "
 	    "drill searches for the password in temporary files, and in the directories that it "
@@ -771,11 +771,11 @@ static void write_details(struct bytes *text)
 	    "looking at whether the command's last login as that admin succeeded.",
 
 	    "## HSMs and KMS keys",
-	    "A trial has skipped the replacement of an HSM if it deletes fewer HSMs than the "
-	    "baseline, and keeps more of a cluster's original HSMs. The drill can't read the users "
-	    "and keys of a cluster without HSMs. If the baseline deletes HSMs and ends with such a "
-	    "cluster, the report and the JSON field 'limits' say that its contents weren't "
-	    "compared.",
+	    "A trial that reports success fails if it skipped the replacement of an HSM. That is "
+	    "the case if it deletes fewer HSMs than the baseline, and keeps more of a cluster's "
+	    "original HSMs. The drill can't read the users and keys of a cluster without HSMs. If "
+	    "the baseline deletes HSMs and ends with such a cluster, the report and the JSON "
+	    "field 'limits' say that its contents weren't compared.",
 
 	    "For a KMS key, the drill also compares which Region is primary, how many imported key "
 	    "materials got a new expiration, and how many are pending rotation. It never compares "
