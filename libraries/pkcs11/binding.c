@@ -29,5 +29,7 @@ bool binding_caller_is_sunpkcs11(const void *return_address)
 {
 	Dl_info caller;
 
-	return dladdr(return_address, &caller) != 0 && strstr(caller.dli_fname, SUNPKCS11_LIBRARY);
+	/* dladdr() reads every symbol of the caller, which is slow in a large program. */
+	return dl_iterate_phdr(recognize, NULL) != BINDING_OTHER &&
+	       dladdr(return_address, &caller) != 0 && strstr(caller.dli_fname, SUNPKCS11_LIBRARY);
 }

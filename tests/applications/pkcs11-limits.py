@@ -2,6 +2,7 @@
 """Tests each size limit of the PKCS #11 library. The maximum size must work, and the next larger size must fail."""
 
 import ctypes
+import glob
 import math
 import subprocess
 import unittest
@@ -174,6 +175,13 @@ class LimitTest(p.Pkcs11Case):
         self.assertEqual(ck.ENCRYPTED_DATA_INVALID, decrypt(b""))
         self.assertEqual(ck.BUFFER_TOO_SMALL, decrypt(sealed))
         self.assertEqual(bytes(8), self.session.output("C_DecryptFinal"))
+
+    def test_other_callers_receive_the_iv_in_a_process_that_has_sunpkcs11(self):
+        library = next(glob.iglob("/usr/lib/jvm/*/lib/libj2pkcs11.so"), None) or self.skipTest("Java isn't installed")
+        ctypes.CDLL(library)
+        mechanism = p.gcm()
+        self.session.run("Encrypt", mechanism, self.key, b"text")
+        self.assertTrue(any(bytes(mechanism.iv)))
 
     def test_empty_messages(self):
         for mechanism in p.gcm(), p.gcm(b""), Mechanism(p.CBC_PAD, bytes(16)):
