@@ -53,6 +53,11 @@ PROOF_DESCRIPTIONS = {
 MATERIAL_NOT_COMPARED = ("The key material wasn't compared with the plan, because this rehearsal uses dummy keys "
                          "instead of your real keys.")
 
+# "localhsm verify" can't repeat these proofs, so the "detail" column says if they were made on a twin. That command
+# searches the file for TWIN_PROOF, so don't change the sentence.
+UNREPEATABLE_PROOFS = (WITNESS, EARLIER_WITNESS, SECOND_IMPORT, EARLIER_SECOND_IMPORT, EARLIER_RUN)
+TWIN_PROOF = "This proof applies only to the twin's dummy key."
+
 CSV_HEADER = '"old-reference","new-reference","label","owner","route","result","proof","detail"\n'
 MAX_FAILED_EXPORTS = 3  # For each kind of key, until a key of that kind has been copied.
 PROGRESS_INTERVAL = 5  # Seconds between progress lines.
@@ -96,6 +101,7 @@ class Results:
         self.rows = {reference: first_row(plan, planned) for reference, planned in plan.keys.items() if planned.method}
         self.unplanned: dict[str, Row] = {}  # The source's keys that are newer than the plan.
         self.keys_to_migrate = len(self.having(PENDING))
+        self.are_from_twin = False  # True if the source's certificate shows that it is a twin of the planned source.
         self._plan = plan
         self._exported: dict[object, dict[str, Row]] = collections.defaultdict(dict)  # By kind and reference.
         self._changed_copies: set[str] = set()  # The references of finished keys whose copies have changed.
@@ -210,8 +216,10 @@ class Results:
         """A run that can't check a finished key's copy keeps the proof of the run that did."""
         is_unchecked = not row.new_reference and row.result != LEFT and row.reference not in self._changed_copies
         known = is_unchecked and self._ledger.finished(key_item(row.reference)) or row
+        is_twin_proof = self.are_from_twin and known.proof in UNREPEATABLE_PROOFS
+        detail = f"{row.detail} {TWIN_PROOF}".lstrip() if is_twin_proof else row.detail
         return [row.reference, known.new_reference, as_text_cell(row.label), as_text_cell(row.owner), row.method,
-                row.result, known.proof, as_text_cell(row.detail)]
+                row.result, known.proof, as_text_cell(detail)]
 
     def write(self) -> None:
         if self._is_dry_run:

@@ -206,6 +206,8 @@ class BaseRoute(abc.ABC):
             report_abandoned_hsms(self.source, self.hsms_to_delete(), self.progress, self.options, self.report)
             self.check_source_cluster()
             self.source_check.compares_material = check_source_identity(self.source, self.options.mode, self.report)
+            self.results.are_from_twin = (bool(self.plan.source.certificate_sha256)
+                                          and not self.source_check.compares_material)
         check_source_is_configured(self.source, self.client, self.report)
         self.await_source()
         check_sessions(self.source, self.client, self.report, self.options.single_commands)

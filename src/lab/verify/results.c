@@ -16,6 +16,7 @@
 #define IDENTITY_DIGITS 32
 #define CLONE_FILE_MAX ((size_t)1 << 20)
 #define WHITESPACE " \t\r\n"
+#define TWIN_PROOF "This proof applies only to the twin's dummy key." /* See results.py. */
 
 enum column { OLD_REFERENCE, NEW_REFERENCE, RESULT, PROOF, DETAIL, COLUMNS };
 
@@ -125,6 +126,12 @@ static int read_table(struct verification *verification, const char *path, struc
 		rc = error_raisef(err, ERR_VERIFY,
 		    "The file %s doesn't have the columns 'old-reference', 'new-reference', and "
 		    "'result'. For --results, specify the CSV file that the runbook created",
+		    path);
+	if (rc == 0 && verification->knows_material &&
+	    memmem(text.start, text.len, TWIN_PROOF, strlen(TWIN_PROOF)))
+		rc = error_raisef(err, ERR_VERIFY,
+		    "The file %s has the results of a rehearsal on a twin, which prove nothing "
+		    "about your real keys. Use the results of 'migrate.sh --real'",
 		    path);
 	while (rc == 0 && table.at < table.end)
 		read_row(verification, &table);

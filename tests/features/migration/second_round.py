@@ -202,8 +202,11 @@ class RehearsalTest(lab.LabTest):
             self.assertEqual([key["end"] for key in self.verify(inventory).data["keys"] if key["planned"]], ["gap"])
         results = list(pathlib.Path(self.real.path("book")).glob("*.csv"))
         self.assertEqual(len(results), 3)
-        for path in results:
+        for path in *results, shutil.copy(results[0], self.real.path("renamed.csv")):
             self.assertRefused(self.verify("before", "--results", str(path)))
+        shutil.copytree(self.real.path("book"), self.real.path("audit"), ignore=shutil.ignore_patterns("state"))
+        without_state = self.real.run("localhsm", "verify", "--plan", "audit/plan.json", "--inventory", "before")
+        self.assertEqual([key["end"] for key in without_state.data["keys"] if key["planned"]], ["gap"])
 
         self.on(self.other, "set-attribute --filter attr.label=mac --name label --value retired")
         self.assertEqual(self.migrate(self.real, "book").status, 0)
