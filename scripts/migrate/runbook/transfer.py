@@ -27,6 +27,9 @@ from .waiting import BACKOFF_SECONDS, Waiter
 from .wrapping import Wrapper
 
 TRUE_BY_DEFAULT = ("extractable", "private", "sensitive", "destroyable", "modifiable")
+IF_REFERENCE_WAS_REUSED = (" A key list doesn't identify this key, and an HSM can reuse the reference of a deleted "
+                           "key. If the source's key is newer than the migrated key, don't change the migrated key, "
+                           "but plan into a new directory.")
 
 
 def initial_attributes(key: Key) -> list[str]:
@@ -130,7 +133,8 @@ class Transfer:
             self.results.fail(row, f"{difference} The original's label is {quoted(original.label)}. Change the "
                               "migrated key to match the original, and run the same command again. If someone changed "
                               "the migrated key on purpose, or if it isn't modifiable, exclude the original with "
-                              f"'localhsm plan --leave-key {row.reference}' instead.")
+                              f"'localhsm plan --leave-key {row.reference}' instead."
+                              + IF_REFERENCE_WAS_REUSED * (finished.proof == WITNESS))
         elif different:
             self.results.fail_finished(row, difference)
         else:

@@ -127,6 +127,19 @@ class LabelsTest(Case):
         self.verify(self.migrate())
         self.assertMigrated()
 
+    def test_a_new_hmac_key_with_a_reused_reference_is_migrated_from_a_new_directory(self):
+        """The simulator doesn't reuse references, so this test changes the reference in the record instead."""
+        old, new = (self.estate.ask("key", "generate-symmetric", "generic-secret", "--label", label, "--cluster-id",
+                                    SOURCE, "--key-length-bytes", "32", as_user=login("user0"))["key"]["key-reference"]
+                    for label in ("old", "new"))
+        self.run_new_plan("--filter", "attr.label=old")
+        record, = self.book.glob("state/finished-*")
+        record.write_text(record.read_text().replace(old, new))
+        self.assertIn("plan into a new directory", self.run_new_plan("--filter", "attr.label=new", status=1).stderr)
+        shutil.rmtree(self.book)
+        self.run_new_plan("--filter", "attr.label=new")
+        self.assertEqual(self.rows()[new]["proof"], "witness")
+
     def test_a_replaced_key_can_be_relabeled_and_excluded(self):
         self.estate.ask("key", "generate-symmetric", "aes", "--label", "trial", "--key-length-bytes", "32",
                         "--cluster-id", self.other, as_user=login("user0"))
