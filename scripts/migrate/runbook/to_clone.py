@@ -111,7 +111,8 @@ class Route(ClusterRoute):
 
     def check_source_cluster(self) -> None:
         self.backups.check_record()
-        if self.backups.may_have_extra_hsm:
+        recorded = self.progress.hsms_of_other_plans()
+        if self.backups.may_have_extra_hsm or any(hsm.id in recorded for hsm in self.source.description.hsms):
             self.waiter.for_aws("Waiting for the source's HSMs to become ready", 60, self.source.is_idle)
         super().check_source_cluster()
 

@@ -91,6 +91,16 @@ class CloneTest(Case):
         self.migrate("--adopt", extra)
         self.assertMigrated()
 
+    def test_a_plan_for_an_existing_clone_waits_for_the_temporary_hsm_of_an_earlier_plan(self):
+        self.other = self.add_cluster("--clone-of", SOURCE)
+        self.estate.lab_command("set", "quota-hsms", "--number", "9")
+        self.make_plan("--to", "cluster")
+        self.estate.lab_command("set", "lag", "realistic")
+        self.migrate(status=130, env={"HOOK_PATTERN": "create-hsm", "AFTER": 'kill "$RUNBOOK"'})
+        self.make_plan("--destination-cluster-id", self.other)
+        self.assertIn("CREATE_IN_PROGRESS", [hsm["State"] for hsm in self.hsms(SOURCE)])
+        self.assertIn("This run doesn't delete that HSM", self.migrate("--preflight").stdout)
+
     def test_a_plan_in_a_copy_of_the_directory_does_not_count_the_temporary_hsm(self):
         self.make_plan("--to", "cluster")
         stopped = self.migrate(status=130, env={"HOOK_PATTERN": "create-hsm", "AFTER": 'kill "$RUNBOOK"'})
