@@ -117,7 +117,9 @@ class ResumeTest(SmallEstate):
         self.migrate(status=137, env={"KILL_PATTERN": "unwrap aes-zero-pad", "KILL_AFTER": "1"})
         self.forget_progress()
         output = self.follow_advice(self.migrate(status=1), status=1).stdout  # The temporary keys must be adopted.
-        self.assertRegex(output, 'keys with the same labels.*\n.* "data"\n.* "mac"\n')
+        labels = {reference: key["attributes"]["label"] for reference, key in own.items()}
+        self.assertEqual({reference: label for reference, label in labels.items() if label in ("data", "mac")},
+                         dict(re.findall(r'additional key (0x\w+) "(.*)"', output)))
         self.assertMigrated(own)
         self.assertLessEqual(own.items(), self.keys(self.other).items())
 
