@@ -6,6 +6,7 @@
 #include "base/files.h"
 #include "base/guess.h"
 #include "base/redact.h"
+#include "base/sandbox.h"
 #include "base/text.h"
 #include "base/trial.h"
 #include "cli/args.h"
@@ -115,8 +116,9 @@ static const struct option_spec options[] = {
 	.type = OPTION_FLAG,
 	.help =
 	    "Turn on strict mode. By default, localhsm accepts a few requests that fail on AWS. In "
-	    "strict mode, those requests fail in localhsm too. Implies --fresh. The command starts "
-	    "with an empty estate unless you add --crypto-user, --apply, or --snapshot"},
+	    "strict mode, those requests fail in localhsm too. Strict mode also becomes the "
+	    "default of every other estate that the command opens. Implies --fresh. The command "
+	    "starts with an empty estate unless you add --crypto-user, --apply, or --snapshot"},
     [OPT_LAG] = {.name = "lag",
 	CHOICES(lags),
 	.help = "How long asynchronous operations, such as creating an HSM, stay in progress. Use "
@@ -336,6 +338,9 @@ static int prepare(struct run *run, struct error *err)
 		rc = environment_put_programs_first(&run->scratch, err);
 	if (rc == 0)
 		rc = environment_set("LOCALHSM_RUN", "1", err);
+	/* A nested run passes the outer run's default on, even if the variable was unset. */
+	if (rc == 0 && (run->contents.is_strict || sandbox_is_strict()))
+		rc = environment_set(SANDBOX_STRICT_VARIABLE, "on", err);
 	if (rc == 0)
 		rc = export_credentials(run, err);
 	if (rc == 0)

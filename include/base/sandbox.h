@@ -38,6 +38,12 @@ struct bytes;
 #define SANDBOX_MOUNTED "mounted"
 
 /*
+ * 'localhsm run --strict' and the drill set this variable to "on". Strict mode is then the default
+ * of every estate that the command opens.
+ */
+#define SANDBOX_STRICT_VARIABLE "LOCALHSM_RUN_STRICT"
+
+/*
  * When a sandboxed process is denied access to a directory, it sends this signal to the process
  * that owns the sandbox. SIGURG is harmless, because it is ignored by default.
  */
@@ -115,6 +121,8 @@ const char *sandbox_value(const char *name);
  * was started.
  */
 const char *sandbox_variable(const char *name);
+/* Returns true if strict mode applies to an estate that has no 'strict' setting of its own. */
+bool sandbox_is_strict(void);
 /*
  * Reports that this process tried to use a directory outside its sandbox. A signal is sent to each
  * ancestor process that owns a sandbox, such as 'localhsm run'.

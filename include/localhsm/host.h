@@ -158,6 +158,8 @@ struct host {
 	 * records which of those warnings were already logged. It is indexed by enum leniency_id.
 	 */
 	bool logged_leniencies[128];
+	/* If true, every leniency is rejected, whatever the estate's 'strict' setting is. */
+	bool is_always_strict;
 };
 
 /*

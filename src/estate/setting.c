@@ -2,6 +2,7 @@
 #include "base/array.h"
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/sandbox.h"
 #include "base/text.h"
 #include "estate/private.h"
 #include "localhsm/estate.h"
@@ -122,9 +123,10 @@ bool estate_is_strict(struct estate *estate)
 {
 	struct error ignored = ERROR_INIT;
 	char *text = NULL;
-	bool is_strict = store_setting_get(estate->store, "strict", &text, &ignored) == 0 && text &&
-			 strcmp(text, "on") == 0;
+	bool is_strict = sandbox_is_strict();
 
+	if (estate && store_setting_get(estate->store, "strict", &text, &ignored) == 0 && text)
+		is_strict = strcmp(text, "on") == 0;
 	free(text);
 	return is_strict;
 }
@@ -191,7 +193,9 @@ static int read_value(
 	if (!setting)
 		return refuse_name(name, err);
 	rc = estate ? store_setting_get(estate->store, name, &text, err) : 0;
-	if (text || setting->words[0])
+	if (!text && strcmp(name, "strict") == 0 && sandbox_is_strict())
+		(void)snprintf(value, SETTING_VALUE_SIZE, "on");
+	else if (text || setting->words[0])
 		(void)snprintf(value, SETTING_VALUE_SIZE, "%s", text ? text : setting->words[0]);
 	else
 		(void)snprintf(value, SETTING_VALUE_SIZE, "%" PRIu64, setting->otherwise);
@@ -220,6 +224,9 @@ static int add_if_changed(struct estate *estate, const char *name, struct change
 
 	if (rc == 0)
 		rc = read_value(NULL, name, setting.default_value, err);
+	/* List strict mode even if it is on only because 'localhsm run' changed the default. */
+	if (strcmp(name, "strict") == 0)
+		(void)snprintf(setting.default_value, SETTING_VALUE_SIZE, "off");
 	if (rc != 0 || strcmp(setting.value, setting.default_value) == 0)
 		return rc;
 	grown = array_add(*list, count, sizeof(*grown));

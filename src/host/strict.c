@@ -23,7 +23,8 @@ static bool is_strict(const struct host *host, struct host *probe)
 
 	if (host->estate)
 		return estate_is_strict(host->estate);
-	return host_open_estate(probe, false, &ignored) == 0 && estate_is_strict(probe->estate);
+	return estate_is_strict(
+	    host_open_estate(probe, false, &ignored) == 0 ? probe->estate : NULL);
 }
 
 static const struct ports *find_log(const struct host *host, struct host *probe)
@@ -88,7 +89,7 @@ bool host_allows_leniency(struct host *host, unsigned id)
 	bool is_allowed;
 
 	probe_begin(host, &probe);
-	is_allowed = !is_strict(host, &probe);
+	is_allowed = !host->is_always_strict && !is_strict(host, &probe);
 	log_decision(host, &probe, id, is_allowed);
 	probe_end(host, &probe);
 	return is_allowed;

@@ -15,6 +15,7 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 import sanitizers
+import unavailable
 from lab import ALICE, BOB, PASSWORD, Lab
 from sharing import local_only
 
@@ -106,6 +107,40 @@ class Settings(JavaTest):
                 self.assertEqual("1\n", self.java("Tls", "Gcm", "Life").stdout)
                 # An empty write-ahead log shows that the JVM closed the database cleanly.
                 self.assertEqual(0, os.path.getsize(self.estate.database() + "-wal"))
+
+    @local_only("the provider makes a local estate")
+    def test_strict_run_applies_to_the_estate_of_a_jvm(self):
+        unavailable.need_endpoint()
+        self.start()
+        for option, strict, expected in (("-Dlocalhsm.jce.estate=memory", "--fresh", "accepted"),
+                                         ("-Dlocalhsm.jce.estate=memory", "--strict", "rejected"),
+                                         ("-Dstart=default", "--strict", "rejected"),
+                                         ("-Dstart=lenient", "--strict", "accepted")):
+            with self.subTest(option=option, strict=strict):
+                preload = [f"{name}={value}" for name, value in sanitizers.for_java().items()]
+                done = self.estate.run("localhsm", "run", "--network", strict, "--", "env", *preload,
+                                       *self.words(option, "SoftwareKey"), env=USER, check=True, timeout=500)
+                self.assertEqual(expected, done.stdout)
+
+    def test_strict_property_overrides_the_setting_of_an_estate_without_changing_it(self):
+        self.start("hsm2m")
+        self.estate.lab_command("set", "strict", "off")
+        for value, expected in ("true", "rejected"), ("on", "rejected"), ("false", "accepted"):
+            self.assertEqual(expected, self.java(f"-Dlocalhsm.jce.strict={value}", "SoftwareKey").stdout, value)
+
+    @local_only("the provider makes a local estate")
+    def test_a_test_can_turn_off_the_strict_property_for_its_own_estate(self):
+        self.start()
+        for start, expected in ("default", "rejected"), ("lenient", "accepted"):
+            self.assertEqual(expected, self.java("-Dlocalhsm.jce.strict=on", f"-Dstart={start}", "SoftwareKey").stdout)
+
+    def test_each_ignored_property_causes_one_warning(self):
+        self.start("hsm2m")
+        values = {"retry-mode": "off", "clear-key-extraction": "true", "ecdh-without-kdf": "true"}
+        options = [f"-Dlocalhsm.jce.{name}={value}" for name, value in values.items()]
+        for estate, expected in ("", list(values)), ("memory", []):
+            said = self.java(f"-Dlocalhsm.jce.estate={estate}", *options, "SecondProvider", env={}).stderr
+            self.assertEqual(expected, re.findall(r"ignores the property localhsm\.jce\.([\w-]+)", said))
 
 
 class Estates(JavaTest):

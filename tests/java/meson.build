@@ -12,7 +12,7 @@ sources = []
 foreach name : ['Advice', 'Advised', 'AesWrapping', 'Blocks', 'Closing', 'Clusters', 'Codes', 'Controlled',
     'Derivation', 'Drilled', 'Ecdsa', 'EcTls', 'Edwards', 'Extraction', 'FirstInList', 'Gcm', 'Generation', 'Idle',
     'KeyStores', 'Life', 'Load', 'Logins', 'Mistakes', 'Mldsa', 'NeedsOptions', 'Program', 'Quorum', 'Released',
-    'Risks', 'Rsa', 'RsaWrapping', 'Shared', 'Tls', 'Unapproved']
+    'Risks', 'Rsa', 'RsaWrapping', 'SecondProvider', 'Shared', 'SoftwareKey', 'Tls', 'Unapproved']
   sources += files('src' / name + '.java')
 endforeach
 class_path = ':'.join([jce[0].full_path()] + bouncy_castle)

@@ -191,6 +191,6 @@ const struct command command_set_strict_off = {
 		   "or might reject. Each such request is noted in the client log and in the "
 		   "output of 'localhsm report'.\n\n"
 		   "The estate is created if it doesn't exist.",
-    EXAMPLES({{"Restore the default setting", "set strict off"}}),
+    EXAMPLES({{"Turn off strict mode", "set strict off"}}),
     SET_COMMAND("strict", "off"),
 };

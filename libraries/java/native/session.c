@@ -165,11 +165,13 @@ static void write_options(struct call *call, const struct config *config)
 /*
  * Opens a session, and returns the configuration options that the Java code needs. The first
  * argument is the estate's directory, or "" to locate the directory through the environment. The
- * remaining arguments are the fields of struct settings.
+ * second argument is 1 to use strict mode regardless of the estate's setting. The remaining
+ * arguments are the fields of struct settings.
  */
 int run_open(struct call *call)
 {
 	const char *directory = call_read_text(call);
+	const bool is_always_strict = call_read_number(call) != 0;
 	struct settings settings;
 	struct session *session;
 	int rc;
@@ -186,6 +188,7 @@ int run_open(struct call *call)
 		return error_raise(&call->err, ERR_MEMORY);
 	application_init(&session->application,
 	    &(struct application_options){.program = CONFIG_JCE, .find_prefix = find_prefix});
+	session->application.host.is_always_strict = is_always_strict;
 	rc = connect_to(&session->application, directory, &settings, &call->err);
 	if (rc != 0) {
 		session_free(session);

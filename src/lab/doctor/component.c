@@ -6,6 +6,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 static const struct component cli = {CONFIG_CLI, "configure-" CONFIG_CLI, true};
@@ -205,7 +206,13 @@ static void check_library_without_file(
 	struct config *config = NULL;
 	const int rc = config_load_for(library->name, doctor->host->home.client, &config, &error);
 
-	if (!cli_works) {
+	if (strcmp(library->name, CONFIG_JCE) == 0 && !doctor_variable(doctor, "LOCALHSM_HOME")) {
+		doctor_report(doctor, library->name, DOCTOR_OK,
+		    "By default, each JVM gets its own temporary estate, because this library has "
+		    "no configuration file and LOCALHSM_HOME isn't set. To use one of your "
+		    "clusters "
+		    "instead, run 'configure-jce --cluster-id ID'");
+	} else if (!cli_works) {
 		doctor_report(doctor, library->name, DOCTOR_SKIPPED,
 		    "This library wasn't checked, because it uses the same configuration file as "
 		    "cloudhsm-cli. Fix the problem that is reported for cloudhsm-cli, and then run "

@@ -339,6 +339,19 @@ class DoctorTest(LabTest):
         self.type('rm "$CFG"; configure-cli --cluster-id "$ID"; localhsm set strict on')
         self.repair("pkcs11", "strict mode", "warning")
 
+    def test_doctor_says_if_each_jvm_gets_its_own_estate(self):
+        def message():
+            finding, = (check for check in self.findings("ok") if check["check"] == "jce")
+            return finding["message"]
+
+        self.start()
+        self.assertIn("same settings as cloudhsm-cli", message())
+        self.type('mkdir state; ln -s "$LOCALHSM_HOME" state/localhsm; export XDG_STATE_HOME=$PWD/state;'
+                  "unset LOCALHSM_HOME")
+        self.assertIn("each JVM gets its own temporary estate", message())
+        self.type(re.search(r"'(configure-jce [^']*)'", message())[1].replace("ID", self.env["ID"]))
+        self.assertIn("Connected to 2 of 2 HSMs", message())
+
     def test_the_cluster_certificate_is_not_a_ca(self):
         for strict, result in ("off", "warning"), ("on", "broken"):
             self.start()

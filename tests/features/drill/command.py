@@ -161,9 +161,12 @@ class CommandTest(DrillCase):
         self.assertEqual(target.read_text(), "new\n")
 
     def test_error_mentions_strict_mode_if_the_command_works_without_it(self):
-        result = self.run_drill("localhsm kms create-key --tags 'TagKey=a!,TagValue=b'")
-        self.assertRefused(result)
-        self.assertIn("succeeds when strict mode is off", result.data)
+        self.estate.lab_command("snapshot", "save", "saved")
+        for reset in "true", "localhsm snapshot load --replace saved", "localhsm destroy --yes":
+            with self.subTest(reset):
+                result = self.run_drill(f"{reset} && localhsm kms create-key --tags 'TagKey=a!,TagValue=b'")
+                self.assertRefused(result)
+                self.assertIn("succeeds when strict mode is off", result.data)
 
     def test_command_that_works_only_once_is_rejected(self):
         self.assertIn("but the second run failed", self.run_drill('mkdir "$OUTSIDE/once"', env=self.env).data)

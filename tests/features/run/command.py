@@ -223,6 +223,29 @@ class EstateTest(RunTest):
             result = self.estate.run("localhsm", "run", "--network", "--strict", *more, "--", "sh", "-c", self.COUNT)
             self.assertEqual((count, warns), (result.stdout.strip(), "a new, empty" in result.stderr), more)
 
+    # Prints the effective setting, and whether a request that only strict mode rejects is accepted.
+    PROBE = ("localhsm kms create-key --tags 'TagKey=a!,TagValue=b' >/dev/null 2>&1 && echo accepted || echo rejected;"
+             "localhsm set | jq -r .data.strict")
+
+    @local_only("the command makes local estates")
+    def test_strict_mode_is_the_default_of_every_estate_that_the_command_opens(self):
+        self.estate.lab_command("snapshot", "save", "saved")
+        self.estate.write("probe.sh", self.PROBE)
+        unset = "unset $(env | grep -o '^LOCALHSM_[A-Z_]*');"
+        other = 'LOCALHSM_HOME="$PWD/other" LOCALHSM_CLIENT="$PWD/other/client"'
+        for prefix in ("localhsm snapshot load --replace saved >/dev/null;", "localhsm destroy --yes >/dev/null;",
+                       other, unset + other, "localhsm run --network --fresh --",
+                       unset + "localhsm run --network --fresh -- env -u LOCALHSM_RUN_STRICT"):
+            with self.subTest(prefix):
+                self.assertEqual("rejected\non\n", self.script(f"{prefix} sh probe.sh", "--strict", "--fresh"))
+                self.assertEqual("accepted\noff\n", self.script(f"{prefix} sh probe.sh", "--fresh"))
+        self.assertEqual("on\n", self.script(f"{other} localhsm status | jq -r .data.strict", "--strict", "--fresh"))
+
+    def test_stored_setting_overrides_the_default_of_a_strict_run(self):
+        for reset in "true", "localhsm destroy --yes":
+            script = f"{{ {reset}; localhsm set strict off; }} >/dev/null; {self.PROBE}"
+            self.assertEqual("accepted\noff\n", self.script(script, "--strict", "--fresh"))
+
     def flushed_files(self, text, *options):
         """Runs a script under 'localhsm run', and returns the paths of the files that were flushed."""
         self.estate.run("strace", "-fy", "-o", "trace", "-e", "trace=fsync,fdatasync", "localhsm", "run", "--network",

@@ -228,7 +228,8 @@ static int run_child(const struct setup *setup, size_t number, const char *targe
 /*
  * Registers this worker process as the owner of the trial's sandbox. Also sets the TRIAL_DIRECTORY
  * environment variable, which prevents the worker from connecting to any remote database that the
- * tested command may have configured.
+ * tested command may have configured. The default for strict mode applies to both the worker and
+ * the command, in case the command resets the estate.
  */
 static int claim_sandbox(
     const struct setup *setup, size_t number, sigset_t *denial, struct error *err)
@@ -239,6 +240,7 @@ static int claim_sandbox(
 	(void)sigaddset(denial, SANDBOX_REFUSAL);
 	(void)sigprocmask(SIG_BLOCK, denial, NULL);
 	if (setenv(TRIAL_DIRECTORY, trial_path(setup, number, "", path), 1) == 0 &&
+	    setenv(SANDBOX_STRICT_VARIABLE, setup->is_lenient ? "off" : "on", 1) == 0 &&
 	    sandbox_become_keeper(path))
 		return 0;
 	return error_raisef(err, ERR_RUN, "Cannot start a trial: %s", strerror(errno));

@@ -3,6 +3,7 @@ package localhsm.internal;
 import com.amazonaws.cloudhsm.jce.jni.Session;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -13,6 +14,7 @@ import java.util.concurrent.ConcurrentHashMap;
 public class Estate {
     static final String PROPERTY = "localhsm.jce.estate";
     private static final Set<String> WITH_DEFAULT_PROVIDER = ConcurrentHashMap.newKeySet();
+    private static final Set<String> IGNORED_PROPERTIES = ConcurrentHashMap.newKeySet();
 
     /** The estate's directory, or an empty string to use the directory that the environment specifies. */
     String directory;
@@ -64,6 +66,10 @@ public class Estate {
         return value;
     }
 
+    static boolean wantsStrictMode() {
+        return System.getProperty("localhsm.jce.strict", "").matches("(?i)true|on");
+    }
+
     final void make() {
         String mode = property("localhsm.jce.mode", "FIPS", "(NON_)?FIPS", "FIPS or NON_FIPS");
         String hsms = property("localhsm.jce.hsms", "2", "[1-9][0-9]?", "a number of HSMs, such as 2");
@@ -78,6 +84,14 @@ public class Estate {
     }
 
     public void connect(Session session) {
+        for (String option : List.of("retry-mode", "clear-key-extraction", "ecdh-without-kdf")) {
+            String name = "localhsm.jce." + option;
+            if (System.getProperty(name) != null && IGNORED_PROPERTIES.add(name)) {
+                System.getLogger("localhsm").log(System.Logger.Level.WARNING, "localhsm ignores the property " + name
+                        + ", because it applies only to a JVM's own temporary estate. For this estate, use"
+                        + " configure-jce, as localhsm-jce(7) describes");
+            }
+        }
         session.open(directory, false);
     }
 

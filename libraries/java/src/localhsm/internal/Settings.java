@@ -15,18 +15,19 @@ public record Settings(List<String> servers, String caFile, Map<String, Boolean>
 
     /**
      * Returns the arguments for the native "open" operation. A temporary cluster has its own HSM addresses and CA, so
-     * the configured ones are ignored in that case.
+     * the configured ones are ignored in that case. A {@link ThrowAwayEstate} stores the strict mode property as its
+     * own setting, so that a test can change it later.
      */
     public Object[] arguments(boolean isThrowAway) {
         if (!isThrowAway) {
-            return new Object[] {servers, caFile, words(options), words(logging)};
+            return new Object[] {Estate.wantsStrictMode() ? 1 : 0, servers, caFile, words(options), words(logging)};
         }
         Map<String, Object> all = new HashMap<>(options);
         all.put("enable_ecdh_without_kdf", Boolean.getBoolean("localhsm.jce.ecdh-without-kdf"));
         all.put("retry_mode",
                 Estate.property("localhsm.jce.retry-mode", "standard", "standard|off", "standard or off"));
         all.put("enable_clear_key_extraction_in_software", Boolean.getBoolean("localhsm.jce.clear-key-extraction"));
-        return new Object[] {List.of(), "", words(all), words(logging)};
+        return new Object[] {0, List.of(), "", words(all), words(logging)};
     }
 
     private static List<String> words(Map<String, ?> pairs) {

@@ -24,7 +24,8 @@ public final class ThrowAwayEstate extends Estate {
     private final Set<Session> sessions = Collections.newSetFromMap(new WeakHashMap<>());
     private final Map<String, char[]> users = new LinkedHashMap<>();
     private final String snapshot;
-    private boolean isStrict = Boolean.getBoolean("localhsm.jce.strict");
+    /** The requested setting, or null to keep the default, which 'localhsm run --strict' can change. */
+    private Boolean isStrict = wantsStrictMode() ? Boolean.TRUE : null;
     private boolean hasDefaultProvider;
 
     private ThrowAwayEstate(String snapshot) {
@@ -80,8 +81,8 @@ public final class ThrowAwayEstate extends Estate {
             } else {
                 Native.callAlone("load-estate", directory, snapshot);
             }
-            if (isStrict) {
-                setStrict(true);
+            if (isStrict != null) {
+                setStrict(isStrict);
             }
         } catch (RuntimeException e) {
             remove();
