@@ -23,6 +23,7 @@ ROOT = Path(__file__).resolve().parent.parent
 COMMAND = "python3 man/to_markdown.py"
 # The pages that the build generates, and the source of each one's content.
 BUILT_PAGES = {
+    "cloudhsm-cli.1": "commands/cloudhsm-cli and include/base/guesses.def",
     "localhsm-apply.1": "commands/localhsm/apply.c",
     "localhsm-drill.1": "commands/localhsm/drill.c",
     "localhsm-run.1": "commands/localhsm/run.c",
@@ -35,6 +36,7 @@ This page shows the usage of every `cloudhsm-cli` command. Options in brackets a
 the options in braces. For a description of each option, run the command with `--help`. Each command also has a man page
 with examples, such as `man cloudhsm-cli-key-list`.
 
+[cloudhsm-cli(1)](cloudhsm-cli.md) describes the key filters, key attributes, and environment variables.
 [localhsm-permissions(7)](localhsm-permissions.7.md) says who can run each command, and
 [localhsm-errors(7)](localhsm-errors.7.md) lists the errors."""
 INDEX_INTRODUCTION = """\
@@ -78,6 +80,13 @@ def runs(text: str | None, children: Iterable[Element], style: str = "plain") ->
             yield style, child.tail
 
 
+def join_code_spans(pairs: list[tuple[str, str]]) -> Iterator[tuple[str, str]]:
+    """Restyles the space between two pieces of code, because a page splits a long command across its source lines."""
+    styles = ["plain", *(style for style, _ in pairs), "plain"]
+    for before, (style, text), after in zip(styles, pairs, styles[2:]):
+        yield "code" if text.isspace() and before == after == "code" else style, text
+
+
 def style_of(element: Element) -> str:
     macro = element.get("class")
     if macro == "Sx":
@@ -111,7 +120,8 @@ class Converter:
 
     def inline(self, text: str | None, children: Iterable[Element]) -> str:
         line = ""
-        for style, group in itertools.groupby(runs(text, children), key=lambda run: run[0]):
+        pairs = join_code_spans(list(runs(text, children)))
+        for style, group in itertools.groupby(pairs, key=lambda run: run[0]):
             words = re.sub(r"\s+", " ", "".join(part for _, part in group))
             if style == "break":
                 line += "<br>"
@@ -155,7 +165,8 @@ class Converter:
         return self.blocks(element)
 
     def definition(self, term: Element, body: Element) -> str:
-        title = self.inline(term.text, term)
+        # Every term is made bold below, so a term that is already bold must not get a second pair of markers.
+        title = re.sub(r"^\*\*([^*]+)\*\*$", r"\1", self.inline(term.text, term))
         blocks = self.blocks(body)
         if not title:
             return list_item("- ", blocks)

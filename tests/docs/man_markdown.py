@@ -38,6 +38,11 @@ class ConversionTest(unittest.TestCase):
         self.assert_converts("Pass\n.Fl -mode ,\n\\fB\\-\\-a_*\\fR, or \\fIFILE\\fR.\n.br\n.Sy Never\n.Li a`b .",
                              "Pass `--mode`, `--a_*`, or *FILE*.<br>**Never** `` a`b ``.")
 
+    def test_code_that_only_a_space_separates_becomes_one_span(self):
+        self.assert_converts("Run \\fBlocalhsm\\fR\n\\fBrun\\fR\n.Fl -guess Li NAME ,\n"
+                             "\\fBa\\fR or \\fBb\\fR \\fIFILE\\fR \\fBc\\fR\n.br\n\\fBd\\fR.",
+                             "Run `localhsm run --guess NAME`, `a` or `b` *FILE* `c`<br>`d`.")
+
     def test_text_that_looks_like_markdown_is_escaped(self):
         self.assert_converts("C_Sign, _x_, *, <id>, [a], $HOME, ~, and &amp;.\n.Pp\n1. One\n.Pp\n# Two",
                              "C_Sign, \\_x\\_, \\*, \\<id>, \\[a\\], \\$HOME, \\~, and \\&amp;.\n\n1\\. One\n\n\\# Two")
@@ -51,6 +56,9 @@ class ConversionTest(unittest.TestCase):
         self.assert_converts(".Bl -tag -width Ds\n.It Li a\nFirst.\n.Pp\nSecond.\n.It b\n.Bl -enum\n.It\nStep.\n.El\n"
                              ".El\n.Bl -bullet\n.It\nPoint.\n.El",
                              "- **`a`**<br>\n  First.\n\n  Second.\n\n- **b**\n\n  1. Step.\n\n- Point.")
+
+    def test_a_bold_term_has_one_pair_of_markers(self):
+        self.assert_converts(".Bl -tag -width Ds\n.It Sy Tab\nComplete.\n.El", "- **Tab**<br>\n  Complete.")
 
     def test_displays_become_code_blocks(self):
         self.assert_converts(".Dl ls \\-l >FILE\n.Bd -literal\n{\n  a_*\n}\n.Ed",
