@@ -40,7 +40,7 @@ static const struct option_spec options[] = {
 	{
 	    .name = "path",
 	    .type = OPTION_PATH,
-	    .help = "File to write. An existing file is replaced",
+	    .help = "File to write. An existing file is overwritten",
 	    .flags = OPTION_REQUIRED | OPTION_WRITTEN,
 	},
     [OPT_FILTER] = FILTER_OPTION("filter", "the key to write to the file", OPTION_REQUIRED),
