@@ -101,11 +101,13 @@ MUST_CHECK int file_write(const char *path, const void *data, size_t len, mode_t
  * possible. The process must be single-threaded, because its umask changes briefly.
  *
  * This user's file is still replaced if it isn't empty, and either it has another hard link or the
- * caller passes an owner or FILE_KEEP_ACCESS.
+ * caller passes an owner, FILE_KEEP_ACCESS, or FILE_NEVER_REUSE.
  */
 #define FILE_ALLOW_IN_PLACE ((mode_t)1 << 17)
 /* Add this flag to 'mode' to keep a new file from the group, even in a shared directory. */
 #define FILE_NEVER_SHARE ((mode_t)1 << 18)
+/* Add this flag to limit FILE_ALLOW_IN_PLACE to empty files and bind-mounted files. */
+#define FILE_NEVER_REUSE ((mode_t)1 << 19)
 /*
  * Deletes the file that file_write() would replace, or else tries to empty it. Leaves a special
  * file alone, even /dev/stdout if it is redirected to a regular file. Also leaves read-only files

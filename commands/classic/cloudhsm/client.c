@@ -118,8 +118,7 @@ static const char *directory_of(const struct tool *tool, size_t file)
  */
 static int write_files(struct tool *tool, const struct json *config)
 {
-	/* This owner changes nothing, but prevents overwriting a nonempty file in place. */
-	static const struct file_owner owner = {.user = (uid_t)-1, .group = (gid_t)-1};
+	const mode_t mode = 0666 | FILE_ALLOW_IN_PLACE | FILE_NEVER_REUSE;
 	struct file_draft *drafts[ARRAY_LENGTH(files)] = {NULL};
 	char *paths[ARRAY_LENGTH(files)] = {NULL};
 	int rc = 0;
@@ -128,8 +127,8 @@ static int write_files(struct tool *tool, const struct json *config)
 		const char *text = json_string(json_member(config, files[i].field));
 
 		paths[i] = path_join(directory_of(tool, i), files[i].name);
-		rc = paths[i] ? file_draft_make(paths[i], text, strlen(text),
-				    0666 | FILE_ALLOW_IN_PLACE, &owner, &drafts[i], tool->err)
+		rc = paths[i] ? file_draft_make(
+				    paths[i], text, strlen(text), mode, NULL, &drafts[i], tool->err)
 			      : error_raise(tool->err, ERR_MEMORY);
 	}
 	for (size_t i = 0; i < ARRAY_LENGTH(files); i++) {

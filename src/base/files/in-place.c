@@ -67,15 +67,19 @@ void file_in_place_set_mode(int fd, const char *target, mode_t mode)
 		file_share(fd, target);
 }
 
+void file_in_place_lock(int fd)
+{
+	/* Don't wait for a lock that covers the next byte too, because it might be our caller's. */
+	while (lock_range(fd, F_WRLCK, WRITER_BYTE, 1) == EWOULDBLOCK &&
+	       lock_range_test(fd, WRITER_BYTE + 1, 1) == F_UNLCK)
+		(void)poll(NULL, 0, RETRY_MS);
+}
+
 int file_in_place_write(int fd, const void *data, size_t len)
 {
 	struct stat before;
 	int number;
 
-	/* Don't wait for a lock that covers the next byte too, because it might be our caller's. */
-	while (lock_range(fd, F_WRLCK, WRITER_BYTE, 1) == EWOULDBLOCK &&
-	       lock_range_test(fd, WRITER_BYTE + 1, 1) == F_UNLCK)
-		(void)poll(NULL, 0, RETRY_MS);
 	if (fstat(fd, &before) != 0)
 		return -1;
 	if (file_write_all(fd, data, len) == 0 && ftruncate(fd, (off_t)len) == 0 && fsync(fd) == 0)

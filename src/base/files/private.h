@@ -65,12 +65,14 @@ void file_temporary_sweep(const char *target);
 int file_in_place_open(const char *target, bool may_reuse);
 /* Reserves disk space without changing the contents. Returns 0, or -1 with errno set. */
 int file_in_place_reserve(int fd, size_t len);
+/*
+ * Waits for other writers, and then makes them wait until 'fd' is closed. Call this before you
+ * change the mode or the contents, so that the file ends with both from the same writer.
+ */
+void file_in_place_lock(int fd);
 /* Gives the file the mode that a new file would get, if this user may change the mode. */
 void file_in_place_set_mode(int fd, const char *target, mode_t mode);
-/*
- * Overwrites the contents, and makes other writers wait until 'fd' is closed. Returns 0, or -1 with
- * errno set. A failure leaves an empty file empty.
- */
+/* Overwrites the contents. A failure sets errno, returns -1, and leaves an empty file empty. */
 int file_in_place_write(int fd, const void *data, size_t len);
 
 #endif

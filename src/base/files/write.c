@@ -183,7 +183,8 @@ static int open_draft(struct file_draft *draft, mode_t mode, const struct file_o
 	draft->mode = mode;
 	if (exists && (mode & FILE_ALLOW_IN_PLACE)) {
 		draft->fd = file_in_place_open(draft->target, false);
-		draft->is_reused = draft->fd < 0 && !owner && !(mode & FILE_KEEP_ACCESS);
+		draft->is_reused =
+		    draft->fd < 0 && !owner && !(mode & (FILE_KEEP_ACCESS | FILE_NEVER_REUSE));
 		if (draft->is_reused)
 			draft->fd = file_in_place_open(draft->target, true);
 	}
@@ -436,6 +437,7 @@ static int commit(struct file_draft *draft, bool replacing)
 	}
 	if (draft->is_in_place) {
 		assert(replacing);
+		file_in_place_lock(draft->fd);
 		if (!(draft->mode & FILE_KEEP_ACCESS) && !(draft->is_reused && reset_access(draft)))
 			file_in_place_set_mode(draft->fd, draft->target, draft->mode);
 		return file_in_place_write(draft->fd, draft->pending.data, draft->pending.len);

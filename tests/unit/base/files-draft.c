@@ -295,6 +295,8 @@ START_TEST(writers_of_a_reused_file_take_turns)
 	write_ok("a", "old");
 	/* Imitate a writer that is between its write and its close. */
 	fd = file_in_place_open("a", true);
+	file_in_place_lock(fd);
+	ck_assert_int_eq(fchmod(fd, 0640), 0);
 	ck_assert_int_eq(file_in_place_write(fd, "first", 5), 0);
 	pid = fork();
 	if (pid == 0) {
@@ -303,10 +305,25 @@ START_TEST(writers_of_a_reused_file_take_turns)
 	}
 	(void)nanosleep(&(struct timespec){0, 100000000L}, NULL);
 	ck_assert_int_eq(status_of_a().st_size, 5);
+	ck_assert_uint_eq(status_of_a().st_mode & ALLPERMS, 0640);
 	close(fd);
 	ck_assert_int_eq(waitpid(pid, &status, 0), pid);
 	ck_assert_int_eq(status, 0);
 	ck_assert_int_eq(status_of_a().st_size, 10);
+	ck_assert_uint_eq(status_of_a().st_mode & ALLPERMS, 0600);
+}
+END_TEST
+
+START_TEST(never_reuse_writes_only_an_empty_file_in_place)
+{
+	ino_t inode;
+
+	write_ok("a", "");
+	inode = status_of_a().st_ino;
+	ck_assert_int_eq(reuse("first", 0600 | FILE_NEVER_REUSE), 0);
+	ck_assert_uint_eq(status_of_a().st_ino, inode);
+	ck_assert_int_eq(reuse("second", 0600 | FILE_NEVER_REUSE), 0);
+	ck_assert_uint_ne(status_of_a().st_ino, inode);
 }
 END_TEST
 
@@ -329,6 +346,7 @@ int main(void)
 	tcase_add_test(tests, reused_file_gets_the_group_of_a_replacement);
 	tcase_add_test(tests, reused_file_is_unchanged_if_the_result_does_not_fit);
 	tcase_add_test(tests, writers_of_a_reused_file_take_turns);
+	tcase_add_test(tests, never_reuse_writes_only_an_empty_file_in_place);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }
