@@ -104,8 +104,7 @@ static const char *const fields[AUDIT_FIELDS] = {
 /* The number of the last one is not known. */
 static const char *const responses[AUDIT_RESPONSES] = {
     [AUDIT_SUCCESS] = "0:HSM Return: SUCCESS",
-    [AUDIT_NO_SUCH_USER] =
-	"157:HSM Error: user isn't initialized or user with this name doesn't exist",
+    [AUDIT_NO_SUCH_USER] = "206:HSM Error: This user doesn't exist",
     [AUDIT_LOGIN_FAILURE] = "163:HSM Error: RET_USER_LOGIN_FAILURE",
     [AUDIT_QUORUM_REFUSED] = "HSM Error: RET_MXN_AUTH_FAILED",
 };

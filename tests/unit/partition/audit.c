@@ -461,7 +461,8 @@ START_TEST(each_number_has_a_text_of_its_own)
 	ck_assert_str_eq(audit_opcode_text(AUDIT_OPCODES), "");
 	ck_assert_int_eq(audit_opcode_log_type(AUDIT_OPCODES), AUDIT_MINIMAL);
 	ck_assert_int_eq(strncmp(audit_response_text(AUDIT_SUCCESS), "0:", 2), 0);
-	ck_assert_int_eq(strncmp(audit_response_text(AUDIT_NO_SUCH_USER), "157:", 4), 0);
+	ck_assert_str_eq(
+	    audit_response_text(AUDIT_NO_SUCH_USER), "206:HSM Error: This user doesn't exist");
 	ck_assert_int_eq(strncmp(audit_response_text(AUDIT_LOGIN_FAILURE), "163:", 4), 0);
 	ck_assert_ptr_nonnull(strstr(audit_response_text(AUDIT_QUORUM_REFUSED), "HSM Error: "));
 	ck_assert_str_eq(audit_response_text(-1), "");
