@@ -234,7 +234,7 @@ static int read_words(const struct parameter_option *given, const char *const *w
 
 /*
  * Parses the value of a list option. A single argument may also be a JSON array, or a file:// URL
- * for a file that contains one.
+ * for a file that contains one. The AWS CLI rejects any other file, or splits it into characters.
  */
 static int read_list(const struct args *args, const struct parameter_option *given,
     struct json **value, struct error *err)
@@ -253,6 +253,13 @@ static int read_list(const struct args *args, const struct parameter_option *giv
 	single = text;
 	if (first_character(text) == '[')
 		rc = read_json(given->option.flag, text, value, err);
+	else if (strncmp(words[0], "file://", strlen("file://")) == 0)
+		rc = error_raisef(err, ERR_USAGE,
+		    "Error parsing parameter '%s': The file must contain a JSON array, such as %s",
+		    given->option.flag,
+		    given->member->shape->elements->type == JSON_OBJECT
+			? "[{\"NAME\": \"VALUE\", ...}]"
+			: "[\"VALUE\"]");
 	else
 		rc = read_words(given, &single, 1, value, err);
 	free(text);

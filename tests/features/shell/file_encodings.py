@@ -118,6 +118,19 @@ class EncodingTest(LabTest):
             self.assertIn(tags[0], self.estate.lab_command("cloudhsmv2", "list-tags", "--resource-id",
                                                            cluster).answer["TagList"])
 
+    def test_file_for_a_list_must_contain_a_json_array(self):
+        self.estate = self.lab.estate("hsm2m")
+        untag = ("cloudhsmv2", "untag-resource", "--resource-id", self.estate.clusters["source"], "--tag-key-list")
+        create = ("kms", "create-key", "--tags")
+        tag = '{"TagKey": "a", "TagValue": "b"}'
+        for words, wrong, example, right in ((untag, ("Team", '"Team"', ""), '["VALUE"]', '\n["Team"]\n'),
+                                             (create, ("TagKey=a,TagValue=b", tag), '[{"NAME"', f"[{tag}]")):
+            for text in wrong:
+                result = self.estate.run("localhsm", *words, "file://" + self.estate.write("list", text))
+                self.assertEqual(result.status, 252, text)
+                self.assertIn(f"'{words[-1]}': The file must contain a JSON array, such as {example}", result.stderr)
+            self.estate.run("localhsm", *words, "file://" + self.estate.write("list", right), check=True)
+
     def test_utf16_is_rejected_as_in_the_aws_cli(self):
         self.estate = self.lab.estate("hsm2m")
         for form in sorted(set(FORMS) - set(AWS_FORMS)):
