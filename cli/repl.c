@@ -5,6 +5,7 @@
 #include "base/leniency.h"
 #include "base/secret.h"
 #include "base/visible.h"
+#include "cli/args.h"
 #include "cli/confusable.h"
 #include "cli/history.h"
 #include "cli/input.h"
@@ -224,6 +225,28 @@ static void refuse_line(const struct error *error, const struct secret *command)
 	bytes_done(&message);
 }
 
+/* Returns the number of password prompts that a cloudhsm-cli command shows on a terminal. */
+static unsigned count_password_prompts(const struct args *args)
+{
+	for (unsigned i = 0; i < args->n_values; i++) {
+		if (table_option(args->command, i)->type == OPTION_SECRET && !args_has(args, i))
+			return (args->command->flags & COMMAND_LOGIN) != 0 ? 1 : 2;
+	}
+	return 0;
+}
+
+/* Rejects a line without quoting it. Returns false if no more lines can be read. */
+static bool refuse_password_line(struct shell *shell)
+{
+	static const char message[] = "error: unrecognized subcommand '" REDACTED "'\n\n"
+				      "  tip: The line is hidden, because it might be a password\n";
+
+	shell->n_password_lines--;
+	output_message(message, strlen(message));
+	diagnose_line(shell, "The line isn't a command, and might be a password", "");
+	return forget(shell);
+}
+
 /* Returns false if no more lines can be read. */
 static bool run_words(struct shell *shell, const struct piped *piped, const struct secret *command,
     const struct words *words)
@@ -232,11 +255,19 @@ static bool run_words(struct shell *shell, const struct piped *piped, const stru
 	struct bytes entry = BYTES_INIT;
 	struct parsed parsed;
 	int rc = parse(shell->program, words, &parsed, &error);
-	bool goes_on = rc == 0 ? remember(shell, command, words, &parsed, &entry)
-			       : remember_text(shell, command);
+	bool goes_on, has_failed;
 
+	if (shell->n_password_lines > 0 && parsed.outcome == PARSE_USAGE && !parsed.path[0]) {
+		parsed_done(&parsed);
+		return refuse_password_line(shell);
+	}
+	goes_on = rc == 0 ? remember(shell, command, words, &parsed, &entry)
+			  : remember_text(shell, command);
 	piped_record(piped);
-	shell_run(shell, words, &parsed, rc, &error);
+	has_failed = shell_run(shell, words, &parsed, rc, &error) != 0;
+	/* A command can also fail before its prompt, for example because the login failed. */
+	shell->n_password_lines = piped->is_piped && has_failed && rc == 0 &&
+	    parsed.outcome == PARSE_RUN ? count_password_prompts(&parsed.args) : 0;
 	if (entry.len > 0 && shell->was_understood)
 		shell->input->save(shell->input, bytes_text(&entry));
 	bytes_wipe(&entry);
@@ -270,6 +301,8 @@ static bool run_line(struct shell *shell, const struct piped *piped, const struc
 	if (tokenise(secret_text(command), command->len, &words, &error) != 0 ||
 	    (words.has_dollar_quotes && leniency_check(LENIENCY_DOLLAR_QUOTES, &error) != 0)) {
 		words_done(&words);
+		if (shell->n_password_lines > 0)
+			return refuse_password_line(shell);
 		refuse_line(&error, command);
 		confusable_report_line(shell, command);
 		/* The message of a usage error can quote part of a password. */

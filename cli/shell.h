@@ -47,6 +47,8 @@ struct shell {
 	 * been removed.
 	 */
 	bool was_understood;
+	/* The number of upcoming piped lines that might be passwords for a command that failed. */
+	unsigned n_password_lines;
 };
 
 void shell_init(struct shell *shell, const struct program *program, void *app);

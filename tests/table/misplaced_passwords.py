@@ -113,6 +113,30 @@ class MisplacedPasswordTest(lab.LabTest):
     def assertNotRepeated(self, result):
         self.assertEqual(re.findall(".*xyzzy.*", (result.stdout + result.stderr).lower()), [], result.command)
 
+    def test_password_on_the_next_line_of_a_piped_session(self):
+        self.begin("sdk3")
+        bob = "--username bob --role crypto-user"
+        commands = ((f"login {bob}", 1), (f"login {bob} mfa-token-sign --token t", 1), ("cluster activate", 2),
+                    (f"user create {bob}", 2), (f"user change-password {bob}", 2),
+                    (f"user change-mfa {bob} token-sign --deregister", 2))
+        secrets = SECRET, f"{SECRET} {SECRET}", f"--{SECRET}", f"{SECRET}'", f"help {SECRET}"
+        # Without a login, most of the commands fail before they reach their prompt.
+        for login in "", LOGIN_ADMIN:
+            lines = [line for command, count in commands for secret in secrets
+                     for line in (command, *[secret] * count, "frobnicate")]
+            result = self.estate.run("cloudhsm-cli", "interactive", stdin="\n".join([login, *lines]))
+            self.assertNotRepeated(result)
+            self.assertEqual(result.stderr.count("unrecognized subcommand 'frobnicate'"), len(commands) * len(secrets))
+        self.assertNothingStored(2 * len(commands) * len(secrets))
+
+    def test_commands_after_a_missing_password_are_not_hidden(self):
+        self.begin("sdk3")
+        login = "login --username alice --role crypto-user"
+        result = self.estate.session(login, "user list", "first", login, "key second", f"{login} --password wrong-one",
+                                     "third")
+        self.assertIn("users", result.answers[1]["data"])
+        self.assertEqual(re.findall("unrecognized subcommand '(.*)'", result.stderr), ["first", "second", "third"])
+
     def test_password_joined_to_its_option_in_sessions(self):
         for recipe, start, login, commands in (
                 ("sdk3", ("cloudhsm-cli", "interactive"), LOGIN_ALICE,
