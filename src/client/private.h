@@ -527,8 +527,6 @@ MUST_CHECK int client_verifier(struct client *client, const struct secret *passw
 MUST_CHECK int connection_login_joined(struct connection *connection, struct error *err);
 /* Returns true if connection_login_joined() has an HSM to log in to. */
 bool connection_has_joined(const struct connection *connection);
-/* Clears the client's login state without logging out of the HSMs. */
-void connection_forget_login(struct connection *connection);
 /*
  * Ends a forgotten login on all of the cluster's HSMs, including unreachable ones. Does nothing if
  * no login has been forgotten since the last call. Must be called outside a transaction.

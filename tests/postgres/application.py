@@ -7,6 +7,7 @@ Commands:
     count LABEL    Prints the number of keys that have the label.
     borrow LABEL   Counts the keys in a new session, which relies on the first session's login.
     name LABEL     Prints the current label of the key that the first 'name LABEL' command found.
+    end FUNCTION   Ends the login with the function, and logs in again. Prints both return codes.
 
 If a call fails, the program prints "refused", the function name, and the return code. Unless the failed command was
 'borrow', the next command opens a new session and logs in again. The library is initialized only once.
@@ -26,6 +27,12 @@ def log_in(module):
     session = module.open()
     session.login(os.environ["CLOUDHSM_PIN"])
     return session
+
+
+def end_login(module, session, function):
+    code = module.ask(function, module.slots()[0]) if function == "C_CloseAllSessions" else session.ask(function)
+    pin = os.environ["CLOUDHSM_PIN"].encode()
+    return f"{code:#x}, then C_Login {module.open().ask('C_Login', 1, pin, len(pin)):#x}"
 
 
 def answer(module, session, verb, label):
@@ -52,6 +59,10 @@ def main():
                 module.call("C_Initialize", None)
                 is_initialized = True
             session = session or log_in(module)
+            if line.startswith("end"):
+                print(end_login(module, session, line.split()[1]), flush=True)
+                session = None
+                continue
             print(answer(module, session, *line.split()), flush=True)
         except ck.Refused as refusal:
             session = session if line.startswith("borrow") else None

@@ -102,6 +102,18 @@ class RestartTest(SharedTest):
         self.assertEqual(program.ask("make key"), "made")
         self.assertEqual(program.ask("count key"), "2")
 
+    def test_pkcs11_login_ends_while_the_database_is_down(self):
+        program = self.keep(Application(self.host))
+        for function, code in ("C_CloseAllSessions", 0), ("C_CloseSession", 0), ("C_Logout", ck.DEVICE_ERROR):
+            self.assertEqual(program.ask("count key"), "0")
+            self.server.stop()
+            try:
+                self.assertEqual(program.ask(f"end {function}"), f"{code:#x}, then C_Login {ck.DEVICE_ERROR:#x}")
+            finally:
+                self.server.start()
+        self.assertEqual(program.ask("make key"), "made")
+        self.assertIn("User is currently logged in", said(self.host.cli(*DELETE_ALICE, as_user=ADMIN)))
+
     def test_interactive_session(self):
         session = self.keep(LiveSession(self.host))
         session.must(LOGIN_ALICE)

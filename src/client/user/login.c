@@ -568,6 +568,8 @@ int client_logout(struct connection *connection, struct error *err)
 	if (connection->role == ROLE_NONE)
 		return error_raise(err, ERR_NOT_LOGGED_IN);
 	rc = store_begin(store, STORE_NO_FLUSH, err);
+	if (rc && store_login_is_lost(store))
+		connection_forget_login(connection);
 	if (rc)
 		return rc;
 	/* HSMs may have gone by now, and their logins with them. */
