@@ -118,7 +118,7 @@ class MisplacedPasswordTest(lab.LabTest):
         bob = "--username bob --role crypto-user"
         commands = ((f"login {bob}", 1), (f"login {bob} mfa-token-sign --token t", 1), ("cluster activate", 2),
                     (f"user create {bob}", 2), (f"user change-password {bob}", 2),
-                    (f"user change-mfa {bob} token-sign --deregister", 2))
+                    (f"user change-mfa token-sign {bob} --deregister", 2))
         secrets = SECRET, f"{SECRET} {SECRET}", f"--{SECRET}", f"{SECRET}'", f"help {SECRET}"
         # Without a login, most of the commands fail before they reach their prompt.
         for login in "", LOGIN_ADMIN:
