@@ -225,21 +225,6 @@ int app_prepare(struct command_context *context, const struct command *command,
 	return rc;
 }
 
-static unsigned approval_situation(const struct command *command)
-{
-	unsigned situation = HINT_NO_APPROVAL;
-
-	for (size_t i = 0; i < command->n_options; i++) {
-		const char *name = command->options[i].name;
-
-		if (name && strcmp(name, "approval") == 0)
-			situation = 0;
-		else if (name && strcmp(name, "payload-approval") == 0)
-			situation = HINT_TWO_APPROVALS;
-	}
-	return situation;
-}
-
 /* The file that is loaded, or else the one that failed to load. NULL: the default. */
 static const char *file_in_use(const struct app *app, const struct args *args)
 {
@@ -260,7 +245,6 @@ void app_describe_reader(
 	if (!app->command)
 		return;
 	config_describe_file(app->host.home.client, file_in_use(app, args), reader);
-	reader->situation = approval_situation(app->command);
 	if (app->destination && check_role(app->command, app->destination, NULL) != 0) {
 		connection = app->destination;
 		option = "destination-cluster-id";

@@ -85,6 +85,9 @@ enum error_cause {
 	 * with ERR_DATABASE_LIBRARY and ERR_SERVE.
 	 */
 	CAUSE_NOT_BUILT,
+	/* These two causes say which key's approval failed in a wrap. Used with quorum errors. */
+	CAUSE_PAYLOAD_APPROVAL,
+	CAUSE_WRAPPING_APPROVAL,
 };
 
 #define ERROR_TEXT_MAX 1024

@@ -39,12 +39,18 @@ static const struct {
 };
 
 /*
- * Chooses the error's hint. A hint that is specific to the current program takes precedence over
- * the error's own hint. If neither exists, the default hint is copied into 'err', so that its
- * placeholders can be expanded.
+ * Chooses the error's hint. The error's own hint takes precedence over a row of hints.def, unless
+ * it would suggest a cloudhsm-cli command in another program. If neither exists, the default hint
+ * is copied into 'err', so that its placeholders can be expanded.
  */
 static void choose(struct error *err, const struct hint_reader *reader)
 {
+	const bool is_cli = reader->program && strcmp(reader->program, "cloudhsm-cli") == 0;
+	const bool suggests_cli = error_has_placeholder(err, PLACEHOLDER_CLI) ||
+				  error_has_placeholder(err, PLACEHOLDER_CLUSTER);
+
+	if (err->hint[0] != '\0' && (is_cli || !suggests_cli))
+		return;
 	for (size_t i = 0; reader->program && i < ARRAY_LENGTH(variants); i++) {
 		if (variants[i].code == err->code &&
 		    (variants[i].situation & ~reader->situation) == 0 &&

@@ -557,6 +557,15 @@ static void advise_unlock(const struct connection *connection, const char *name,
 		    "safest repair.",
 		    name, where.list, unlocked_user,
 		    connection_name_hsms(connection, to_replace).list, connection->cluster_id);
+	else if (connection->single.address)
+		/* This connection reaches only one HSM, so the state of the others is unknown. */
+		error_advise(err,
+		    LOCKED
+		    "All admins are locked out of that HSM. An admin who is still logged in can "
+		    "set a new password. If an admin can log in to another HSM, run 'localhsm "
+		    "check --cluster-id %s' to see the safest repair. Otherwise, create a cluster "
+		    "from a backup that was taken before the lockout.",
+		    name, where.list, connection->cluster_id);
 	else
 		error_advise(err,
 		    LOCKED

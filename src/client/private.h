@@ -772,6 +772,8 @@ MUST_CHECK int load_with_coverage(struct connection *connection, const struct se
     struct key_object *object, struct error *err);
 /* Appends advice to the hint of an error that occurred because some HSMs lack a token key. */
 void advise_missing_copy(const struct connection *connection, struct error *err);
+/* Sets the hint for a failed replication. At least one HSM of 'source' must be unreachable. */
+void advise_unreachable_source(const struct connection *source, struct error *err);
 /* Returns ERR_KEY_NOT_SYNCHRONIZED if a token key is missing on an HSM or differs between HSMs. */
 MUST_CHECK int check_synchronized(
     const struct connection *connection, const struct selected_key *key, struct error *err);

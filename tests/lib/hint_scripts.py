@@ -123,6 +123,10 @@ UP_LUNA = 'follow "s/$/ --admin-password $P --partition-password $P/"'
 # Creates a second cluster in another Region, and removes it from the client configuration.
 ABROAD = """abroad=$(localhsm up --hsms 1 --region eu-west-1 --admin-password $P | jq -r '.data."cluster-id"')
     configure-cli remove-cluster --cluster-id $abroad"""
+THIRD_HSM_AWAY = """away=$(localhsm cloudhsmv2 create-hsm --cluster-id $source --availability-zone us-east-1a |
+        jq -r .Hsm.HsmId)
+    localhsm fault set --kind unreachable --hsm-id $away"""
+SHOW_AWAY = 'grep "$away cannot be reached" refusal.out; localhsm fault list | grep $away; localhsm fault clear'
 USER_TOKEN = "quorum token-sign generate --service user --token user.token"
 
 SCRIPTS = {
@@ -176,6 +180,51 @@ SCRIPTS = {
         "sdk3", """kmu genRSAKeyPair -m 2048 -e 65537 -l pair >pair; key=$(grep -oiP 'private key handle: \\K\\d+' pair)
         wrap() { kmu wrapKey -k $key -w $(grep -oiP 'public key handle: \\K\\d+' pair) -out wrapped "$@"; }""",
         "wrap -m 8 -t 3", "grep 'Use -m 7' refusal.err; wrap -m 7 -t 3", quotes=False),
+    "WRAP_SHORT key_mgmt_util": Script(
+        "sdk3", "make_key genSymKey -t 31 -s 16 -l kek; kek=$key; make_key genSymKey -t 16 -s 4 -l short",
+        "kmu exSymKey -k $key -w $kek -out key", "kmu wrapKey -k $key -w $kek -m 6 -out key", quotes=False),
+    "WRAP_SHORT in aesWrapUnwrap": Script(
+        "sdk3", "make_key genSymKey -t 31 -s 16 -l kek; printf 1234567 >data", "kmu aesWrapUnwrap -m 1 -w $key -f data",
+        "grep 'file to wrap .* 8 bytes' refusal.err; printf 8 >>data; kmu aesWrapUnwrap -m 1 -w $key -f data",
+        quotes=False),
+    "WRAP_SHORT in imSymKey": Script(
+        "sdk3", "make_key genSymKey -t 31 -s 16 -l kek; : >data", "kmu imSymKey -f data -w $key -t 31 -l new",
+        "grep '16, 24, or 32 bytes' refusal.err; printf %16s >data; kmu imSymKey -f data -w $key -t 31 -l new",
+        quotes=False),
+    "LOGIN_UNKNOWN with a carriage return": Script(
+        "sdk3", "", r"key_mgmt_util singlecmd loginHSM -u CU -s $'alice\r' -p $P findKey",
+        "grep 'username ends with a carriage return' refusal.err", quotes=False),
+    "USER_LOCKED of the only CO on one server": Script(
+        "sdk3", """for _ in {1..6}; do
+            cu 'server 0' logoutHSM 'loginHSM CO admin wrong-one' || :
+        done""", "co",
+        """grep 'All admins are locked out of that HSM.*another HSM.*backup' refusal.err
+        localhsm check --cluster-id $source --fail-on never >check.json
+        eval "$(jq -r '.data.findings[0].command' check.json)"; admin key list"""),
+    "USER_REQUIRED on the destination of syncKey": Script(
+        "sdk3", "make_key genSymKey -t 31 -s 16 -l k; leave=$(lines 'server 1' logoutHSM exit 'server 0')",
+        'cu "$leave" "syncKey $key 1"',
+        """cu "$leave" exit 'server 1' "loginHSM CU alice $P" exit 'server 0' "syncKey $key 1" """),
+    "ADMIN_REQUIRED on the destination of syncUser": Script(
+        "sdk3", "", """co 'server 1' logoutHSM "loginHSM CU alice $P" exit 'server 0' 'syncUser 3 1'""",
+        "grep 'destination server as a CO' refusal.err; co 'server 0' 'syncUser 3 1'", quotes=False),
+    "QUORUM_REQUIRED in syncUser": Script(
+        "sdk3_quorum", """co 'server 0' "createUser CU frank $P" exit 'setMValue 3 2' y
+        id=$(co listUsers | grep -oP '\\d+(?=\\s+CU\\s+frank)')""", """co 'server 0' "syncUser $id 1" """,
+        """grep 'select the destination server, approve a token there, and run createUser' refusal.err
+        co 'server 1' 'getToken 3 admin token'; approval-file token 2 admin officer1
+        co 'server 1' 'approveToken approval.txt' "createUser CU frank $P"
+        admin user list | jq -e '.data.users[] | select(.username == "frank") | ."cluster-coverage" == "full"'""",
+        quotes=False),
+    "CLUSTERS_UNRELATED for a user": Script(
+        "empty_strangers", f"admin user create {FRANK} --cluster-id $source", "replicate_frank",
+        f"""grep 'create the user there instead' refusal.out; admin user create {FRANK} --cluster-id $destination
+        destination=$(localhsm up --clone-of $source | jq -r '.data."cluster-id"'); replicate_frank"""),
+    "USER_INCONSISTENT with an HSM away": Script(
+        "clones", f"admin user create {FRANK} --cluster-id $source; {THIRD_HSM_AWAY}", "replicate_frank",
+        f"{SHOW_AWAY}; replicate_frank"),
+    "KEY_NOT_SYNCHRONIZED with an HSM away": Script(
+        "clones", THIRD_HSM_AWAY, "replicate_key", f"{SHOW_AWAY}; replicate_key"),
     "USER_ID_TAKEN": Script(
         "sdk3", """co 'server 0' "createUser CU carol $P" exit 'server 1' "createUser CU dave $P" """,
         "co 'server 0' 'syncUser 5 1'",
@@ -484,12 +533,14 @@ ADVISED = [
     ("connect-hints.c", "Compare the addresses", "HSM_DISCONNECTED of Client SDK 3"),
     ("connect-hints.c", "to unlock the user with", "USER_LOCKED of one admin of two"),
     ("connect-hints.c", "No admin can log in", "USER_LOCKED of the only admin on one HSM"),
+    ("connect-hints.c", "locked out of that HSM", "USER_LOCKED of the only CO on one server"),
     ("connect-hints.c", "no user with this name", "CREDENTIALS of nobody"),
     ("connect-hints.c", "is missing on", "CREDENTIALS of a user that an HSM lacks"),
     ("connect-hints.c", "may differ from the password on", "CREDENTIALS of a user with two passwords"),
     ("connect-hints.c", "also lists clusters", "MANY_CLUSTERS of which one is gone"),
     ("connect-hints.c", "--hsm-ca-cert", ("terminal/next_steps.py", "test_the_certificate_of_the_ca")),
     ("coverage.c", "to see the cause and the repair", "KEY_NOT_SYNCHRONIZED on an HSM that lacks the owner"),
+    ("coverage.c", "requires every HSM", "KEY_NOT_SYNCHRONIZED with an HSM away"),
     ("error.c", "uses logical replication", ("postgres/surroundings.py", "test_a_publication_that_is_newer")),
     ("host.c", "--cluster-id <CLUSTER ID>", "CONFIG_HOSTNAME in the file of a library"),
     ("host.c", "to configure all clusters", "CONFIG_HOSTNAME without a cluster"),
@@ -505,4 +556,5 @@ ADVISED = [
     ("select.c", "Add an HSM with", "KEY_AVAILABILITY in another region"),
     ("select.c", "To work with one HSM", "KEY_AVAILABILITY with an HSM away"),
     ("select.c", "cannot be reached", "KEY_AVAILABILITY with an HSM away"),
+    ("sync.c", "logged in to the destination", "USER_REQUIRED on the destination of syncKey"),
 ]

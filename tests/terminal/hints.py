@@ -253,7 +253,7 @@ class HintTest(LabTest):
         with lab.LiveSession(self.estate, env=DETAIL) as session:
             session.must(LOGIN_ADMIN if role == "admin" else LOGIN_ALICE)
             error = session.ask(line)["error"]
-            hint = advice.hints()[key][1].replace("<SERVICE>", service)
+            hint = advice.hints()[key][1].replace("<SERVICE>", service).replace("--approval", option)
             self.assertEqual((error["name"], error["hint"]), (key.split()[0], hint))
             self.assertIn(option, error["hint"])
             (_, step), (_, sign) = self.steps_of(error["hint"], CLI, {"<FILE>": "token", "<FILTER>": "attr.label=k"})
@@ -274,14 +274,15 @@ class HintTest(LabTest):
     def test_hints_about_approvals_can_be_followed(self):
         self.estate = self.lab.estate("quorum")
         self.must(CLI, [LOGIN_ALICE, AES + " --share-crypto-users bob --manage-key-quorum-value 2 "
-                        "--use-key-quorum-value 2", AES.replace("label k", "label w") + " --attributes wrap=true",
+                        "--use-key-quorum-value 2 --attributes wrap=true",
+                        AES.replace("label k", "label w") + " --attributes wrap=true",
                         "logout", LOGIN_ADMIN, "quorum token-sign set-quorum-value --service user --value 2"], {})
         self.approve("QUORUM_REQUIRED", CREATE.replace("create", "change-password"), "--approval", "user")
         self.approve("QUORUM_FAILED", "key set-attribute --filter attr.label=k --name encrypt --value true",
                      "--approval", "key-management")
-        self.approve("QUORUM_FAILED cloudhsm-cli TWO_APPROVALS",
-                     "key wrap aes-zero-pad --payload-filter attr.label=k --wrapping-filter attr.label=w",
-                     "--payload-approval", "key-management")
+        wrap = "key wrap aes-zero-pad --payload-filter attr.label={} --wrapping-filter attr.label={}".format
+        self.approve("QUORUM_FAILED", wrap("k", "w"), "--payload-approval", "key-management")
+        self.approve("QUORUM_FAILED", wrap("w", "k"), "--wrapping-approval", "key-management")
 
     def test_missing_user_is_created_with_an_approval(self):
         self.estate = self.lab.estate("quorum")
@@ -406,10 +407,26 @@ class HintTest(LabTest):
             self.assertRegex(self.hint_for(session, change, owner),
                              r"not registered a signing key: carol\..*'localhsm approve --register <NAME>'")
 
+    def test_wrap_explains_a_failed_quorum_and_names_the_option(self):
+        self.estate = self.lab.estate("quorum")
+        wrap = "key wrap aes-zero-pad --payload-filter attr.label={} --wrapping-filter attr.label={}".format
+        with lab.LiveSession(self.estate, env=DETAIL) as session:
+            for line in (LOGIN_ALICE, AES.replace("label k", "label w") + " --attributes wrap=true",
+                         AES + " --share-crypto-users carol --manage-key-quorum-value 2 --use-key-quorum-value 2 "
+                         "--attributes wrap=true",
+                         "quorum token-sign generate --service key-usage --filter attr.label=k --token token"):
+                session.must(line)
+            self.estate.shell("localhsm approve token --key alice.key")
+            for line, option in (wrap("k", "w"), "--payload-approval"), (wrap("w", "k"), "--wrapping-approval"):
+                for more, cause in (("", "not registered a signing key: carol."), (" --path out", "carol."),
+                                    (f" {option} token", "The token is for another service.")):
+                    hint = session.ask(line + more)["error"]["hint"]
+                    self.assertIn(cause, hint)
+                    self.assertEqual(re.findall(r"--[\w-]*approval", hint), [option])
+
     def test_each_hint_with_a_command_has_a_case(self):
         needed = {key for key, (program, hint) in advice.hints().items() if any(advice.commands_in(hint, program))}
-        approvals = {"QUORUM_REQUIRED", "QUORUM_FAILED", "QUORUM_FAILED cloudhsm-cli TWO_APPROVALS",
-                     "QUORUM_NO_SIGNATURES", "QUORUM_TOO_FEW"}
+        approvals = {"QUORUM_REQUIRED", "QUORUM_FAILED", "QUORUM_NO_SIGNATURES", "QUORUM_TOO_FEW"}
         self.assertEqual(sorted(needed - {*CASES, *hint_scripts.SCRIPTS, *approvals}), [])
 
     def test_each_error_advise_call_with_a_command_has_a_case(self):
@@ -538,6 +555,34 @@ class ProcedureTest(LabTest):
         self.hint(CREATE.replace(PASSWORD, "short"), "8 to 32")
         self.hint(CREATE.replace(PASSWORD, "with:a-colon"), "without a colon")
         self.hint(CREATE.replace("carol", "carol.b"), "underscores")
+
+    def test_user_who_is_logged_in(self):
+        self.start("hsm2m", LOGIN_ADMIN)
+        self.hint("user delete --username admin --role admin", "ask another admin to delete it")
+        change = CREATE.replace("create", "change-password").replace("carol", "alice")
+        with lab.LiveSession(self.estate) as other:
+            other.must(LOGIN_ALICE)
+            self.assertEqual(self.hint(change), "The user must log out of all sessions first.")
+            other.must("logout")
+        self.session.must(change)
+
+    def test_value_1_is_offered_only_where_it_turns_off_approvals(self):
+        self.start("hsm2m")
+        self.assertNotRegex(self.hint(AES + " --manage-key-quorum-value 2 --use-key-quorum-value 2", "2 to 8"), "1")
+        self.session.must("logout")
+        self.session.must(LOGIN_ADMIN)
+        self.hint("quorum token-sign set-quorum-value --service user --value 8", "number of admins", "specify 1")
+        self.session.must("quorum token-sign set-quorum-value --service user --value 1")
+
+    def test_unwrapped_key_that_cannot_be_shared(self):
+        self.start("nonfips_keys")
+        self.session.must("key wrap aes-zero-pad --payload-filter attr.label=data --wrapping-filter attr.label=kek "
+                          "--path wrapped")
+        unwrap = ("key unwrap aes-zero-pad --filter attr.label=kek --key-type-class aes --label copy "
+                  "--data-path wrapped --share-crypto-users bob")
+        self.assertEqual(self.hint(unwrap + " --session"), "Only token keys can be replicated or shared.")
+        self.hint(unwrap + " bob", "only once in --share-crypto-users")
+        self.session.must(unwrap)
 
     def test_paths_with_spaces_can_be_pasted(self):
         self.start("hsm2m")
@@ -720,6 +765,7 @@ class ProcedureTest(LabTest):
         self.make_aes("k", "--share-crypto-users bob")
         self.session.must("logout")
         self.session.must(lab.LOGIN_BOB)
+        self.hint("key set-attribute --filter attr.label=k --name trusted --value true", "Only an admin")
         self.make_aes("data")
         wrap = "key wrap aes-zero-pad --payload-filter attr.label=data --wrapping-filter attr.label=k"
         command = re.search("'(key .*)'", self.hint(wrap, "ask its owner, alice, to run"))[1]

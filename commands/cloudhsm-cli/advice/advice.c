@@ -25,9 +25,23 @@ static void advise_unrelated(const struct args *args, struct error *err)
 	const char *source = value_of(args, "source-cluster-id");
 
 	error_advise(err,
-	    "Cluster %s is not a clone of %s. To create a clone, run 'localhsm up --clone-of "
-	    "%s'. To copy a key to an unrelated cluster, wrap it and unwrap it instead.",
+	    "Cluster %s is not a clone of %s. To create a clone, run 'localhsm up --clone-of %s'.",
 	    value_of(args, "destination-cluster-id"), source, source);
+	error_add_hint(
+	    err, args_has_by_name(args, "username")
+		     ? " To add a user to an unrelated cluster, create the user there instead."
+		     : " To copy a key to an unrelated cluster, wrap it and unwrap it instead.");
+}
+
+/* Adds the option for the key whose approval failed to a quorum error of 'key wrap'. */
+static void name_wrap_approval(struct error *err)
+{
+	if (err->hint[0] == '\0')
+		error_set_hint(err, error_hint(err->code));
+	if (!error_has_placeholder(err, PLACEHOLDER_APPROVAL))
+		error_add_hint(err, " Use {approval} to pass the signed token file.");
+	error_fill(err, PLACEHOLDER_APPROVAL,
+	    err->cause == CAUSE_PAYLOAD_APPROVAL ? "--payload-approval" : "--wrapping-approval");
 }
 
 static void advise_taken_name(const struct args *args, struct error *err)
@@ -169,6 +183,11 @@ static bool advise_about_arguments(const struct args *args, struct error *err)
 	else if (err->code == ERR_WRAP_HASH)
 		error_advise(err, "Specify --mgf mgf1-%s to match --hash-function.",
 		    value_of(args, "hash-function"));
+	else if (err->code == ERR_SHARE_TWICE && args_has_by_name(args, "share-crypto-users"))
+		error_advise(err, "List each user only once in --share-crypto-users.");
+	else if (err->code == ERR_QUORUM_VALUE && args_has_by_name(args, "service"))
+		error_advise(err, "To require approvals, specify a value from 2 to 8 that doesn't "
+				  "exceed the number of admins. To turn off approvals, specify 1.");
 	else if (err->code == ERR_DATA_BASE64)
 		advise_base64(args, err);
 	else if (err->code == ERR_DATA_LENGTH || err->code == ERR_DIGEST_INFO)
@@ -203,6 +222,8 @@ void advise(const struct command_context *context, const struct args *args, stru
 
 	if (err->code == ERR_FILE_READ)
 		advise_value_as_path(args, err);
+	if (err->cause == CAUSE_PAYLOAD_APPROVAL || err->cause == CAUSE_WRAPPING_APPROVAL)
+		name_wrap_approval(err);
 	/*
 	 * Keep any hint that the error already has. The exception is when a key filter doesn't
 	 * match exactly one key. We replace that hint with one that quotes the filter.

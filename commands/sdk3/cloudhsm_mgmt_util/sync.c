@@ -22,8 +22,13 @@ static int find_destination(
 		return rc;
 	*destination = server->connection;
 	rc = cmu_get_status(server, &status, err);
-	if (rc == 0 && connection_role(*destination) == ROLE_NONE)
+	if (rc == 0 && connection_role(*destination) == ROLE_NONE) {
 		rc = error_raise(err, ERR_USER_REQUIRED);
+		error_advise(err,
+		    "You aren't logged in to the destination. Run 'exit', 'server %zu', and "
+		    "'loginHSM <TYPE> <USERNAME> <PASSWORD>'. Then select the source server again.",
+		    server->number);
+	}
 	return rc;
 }
 
@@ -75,6 +80,12 @@ static int sync_user(struct cmu_call *call, struct error *err)
 		    "ExtractMaskedObject: 0x0 !\nInsertMaskedObject: 0x0 !\nsyncUser success\n");
 	if (rc == ERR_USER_ID_TAKEN || rc == ERR_QUORUM_REQUIRED)
 		guess_record(GUESS_CMU_SYNC_USER);
+	if (rc == ERR_QUORUM_REQUIRED)
+		error_advise(err,
+		    "syncUser can't use a quorum token. Instead, select the destination "
+		    "server, approve a token there, and run createUser.");
+	if (rc == ERR_ADMIN_REQUIRED)
+		error_advise(err, "You must also be logged in to the destination server as a CO.");
 	return rc;
 }
 

@@ -307,6 +307,8 @@ static int aes_wrap(struct command_context *context, const struct args *args, st
 		rc = kmu_check_output(path, err);
 	if (rc == 0)
 		rc = wrap_data(app, args, unwraps, &in, &out, err);
+	if (rc == ERR_WRAP_SHORT)
+		error_advise(err, "The file to wrap must contain at least 8 bytes.");
 	/*
 	 * Write the output file even if the HSM rejected the request, because AWS's key_mgmt_util
 	 * leaves an empty file in that case.

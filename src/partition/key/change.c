@@ -52,6 +52,9 @@ int partition_key_set_attribute(struct partition *partition, struct partition_se
 	    by_admin ? PERMIT_KEY_SET_TRUSTED : PERMIT_KEY_SET_ATTRIBUTE, handle, approval, &key,
 	    err);
 
+	/* Neither the key's owner nor an approval can help a crypto user to change this attribute. */
+	if (value->attribute == ATTR_TRUSTED && (rc == ERR_KEY_NOT_OWNER || rc == ERR_QUORUM_FAILED))
+		error_advise(err, "Only an admin can change the trusted attribute. Ask an admin to do so.");
 	if (rc != 0)
 		return rc;
 	rc = key_rules_set(partition, session->role, &key, value, err);

@@ -185,8 +185,11 @@ static int check_deletable(struct partition *partition, const char *name, struct
 	uint64_t owned = 0;
 	int rc = partition_is_logged_in(partition, name, &alive, err);
 
-	if (rc == 0 && alive)
+	if (rc == 0 && alive) {
 		rc = error_raise(err, ERR_USER_LOGGED_IN);
+		error_advise(err, "A user must log out of all sessions before you can delete that user. "
+		    "To delete your own user account, log out and ask another admin to delete it.");
+	}
 	if (rc == 0)
 		rc = store_key_owned_by(partition->store, partition->row.id, name, &owned, err);
 	if (rc == 0 && owned) {
