@@ -325,6 +325,13 @@ static void step_to_surplus(const struct user_pair *pair, struct user_step *step
 		take(step, FIX_USER_DELETE, ALL_KINDS);
 }
 
+/* Returns true if the user is the same on every HSM of both clusters. */
+static bool needs_no_step(const struct user_pair *pair)
+{
+	return pair->merged[SIDE_DESTINATION] && user_pair_is_full(pair, SIDE_SOURCE) &&
+	       user_pair_is_full(pair, SIDE_DESTINATION) && !has_other_role(pair) && is_alike(pair);
+}
+
 int compare_find_step(struct user_pair *pair, struct user_step *step, struct error *err)
 {
 	const struct merged_user *a = pair->merged[SIDE_SOURCE],
@@ -341,7 +348,8 @@ int compare_find_step(struct user_pair *pair, struct user_step *step, struct err
 		return compare_guard_step(pair, step, err);
 	}
 	rc = ask_copies(pair, err);
-	if (rc == 0)
+	/* find_keys() reads all keys, so it runs only if a step can depend on the result. */
+	if (rc == 0 && !needs_no_step(pair))
 		rc = b ? find_keys(pair, &has_keys, err) : ask_room(pair, &step->refusal, err);
 	if (rc != 0)
 		return rc;

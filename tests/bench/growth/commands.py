@@ -122,6 +122,20 @@ def declared_keys(lab, size, meter):
     meter.row("apply, again", command(estate, "localhsm apply estate.json"))
 
 
+def users_and_keys(lab, size, meter):
+    """Times comparing a cluster with its clone. The cluster has 'size' users, and 16 keys for each of them."""
+    estate = lab.estate("none")
+    estate.lab_command("set", "password-cost", "fast")
+    estate.write("estate.json", json.dumps({"clusters": [{
+        "name": "a", "hsm-type": "hsm2m.medium", "mode": "FIPS", "admin-password": PASSWORD,
+        "users": [{"username": f"u{number}", "role": "crypto-user", "password": PASSWORD} for number in range(size)],
+        "keys": [{"key-type": "aes", "label": f"k{number}", "owner": "u0", "key-length-bytes": 32}
+                 for number in range(16 * size)]}]}))
+    command(estate, "localhsm apply estate.json")()
+    meter.step("up --clone-of", command(estate, "localhsm up --clone-of a --name b"))
+    meter.read("compare", command(estate, "localhsm compare a b"))
+
+
 def session_keys(lab, size, meter):
     estate = lab.estate("hsm2m")
     lines = (GENERATE + " k{0} --session", "key list --filter attr.label=k{0}", "key delete --filter attr.label=k{0}")
@@ -191,6 +205,7 @@ SERIES = {
     "tools-keys": Series(800, tools),
     "tools-missed-keys": Series(800, missed_keys),
     "tools-declared-keys": Series(300, declared_keys),
+    "tools-users-and-keys": Series(100, users_and_keys),
     "script-lines": Series(1000, script(lambda n: f"{CALL}\n" * n)),
     "script-calls-in-a-line": Series(1000, script(lambda n: f"{CALL}; " * n)),
     "script-commands-in-a-line": Series(20000, script(lambda n: "a;" * n + CALL)),
