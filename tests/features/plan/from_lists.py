@@ -167,6 +167,19 @@ class InventoryOption(ListsCase):
         checked = self.estate.run("localhsm", "check", "--lists", self.save(files), "--cluster-id", "green").data
         self.assertEqual([cluster["cluster-id"] for cluster in checked["clusters"]], [OTHER])
 
+    def test_a_damaged_cluster_list_is_named_if_the_cluster_is_not_found(self):
+        directory = self.save(cluster_files([key(1, "k")], TagList=[{"Key": "Name", "Value": "production"}]))
+        path = f"{CLUSTER}/clusters.json"
+        intact = self.estate.read(f"{directory}/{path}").decode()
+
+        def error(name):
+            return self.estate.run("localhsm", "plan", name, "--to", "cluster", "--inventory", directory).data
+
+        self.assertIn(f"It contains only {CLUSTER} (production)", error("prodcution"))
+        for text, problem in (intact[:200], "truncated or damaged"), ("", "the file is empty"):
+            self.estate.write(f"{directory}/{path}", text)
+            self.assertRegex(error("production"), f"file {path} has a problem: .*{problem}")
+
     def test_lists_is_a_synonym_for_inventory(self):
         saved = self.save(cluster_files([key(1, "k")]))
         self.assertEqual(routes(self.estate.lab_command("plan", "--lists", saved, "--to", "kms").data), {"k": "kms"})
