@@ -228,6 +228,7 @@ class Warnings(ChangeCase):
         self.assertIn("reconnect the key store", said(plan, "cut-over"))
         plan = self.to("cluster", "--region", "eu-west-1")
         self.assertRegex(said(plan, "cut-over"), r"key store cks-\w+ \(store\) uses the source cluster.*disconnect")
+        self.assertRegex(said(plan, "cut-over"), "change the password of kmsuser on the clone.*KMS.*that password")
         self.assertIn("key store are unavailable", said(plan, "downtime"))
         self.assertIn("only KMS knows the password for kmsuser", said(plan, "not-checked"))
         self.assertIn("only to a clone", said(self.to("cluster", "--mode", "NON_FIPS"), "cut-over"))

@@ -176,8 +176,10 @@ static void note_key_stores(struct planner *planner)
 		       " password by running 'aws kms update-custom-key-store', and then reconnect "
 		       "the key store.";
 	else if (!plan_is_unrelated(plan) && plan->kind != DESTINATION_KMS)
-		step = "To move the key store, first disconnect it. Then point it at the clone "
-		       "with 'aws kms update-custom-key-store', and reconnect it.";
+		step =
+		    "To move the key store, first disconnect it. Then have an admin change the "
+		    "password of " KMS_USER " on the clone. Give KMS the clone's ID and that "
+		    "password with 'aws kms update-custom-key-store', and reconnect the key store.";
 	if (source->key_stores.count > 0)
 		plan_note(planner, NOTE_CUTOVER, "The KMS key store %s uses the source cluster. %s",
 		    name_list_text(planner, &source->key_stores), step);
