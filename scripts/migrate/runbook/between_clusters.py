@@ -133,11 +133,22 @@ class ClusterRoute(CopyingRoute):
         self.choose_passwords()
         if not self.destination.configuration():
             self.client_setup.check_can_configure()
-        if self.new_cluster.is_finished and not self.client_setup.connection_problem():
-            self.destination_check.check_contents(self.saved_keys())
+        if self.new_cluster.is_finished:
+            self._check_finished_cluster()
         if self.options.ca_cert:
             self.client_setup.check_ca_has_signed(self.destination, is_connected=True)
         self.check_new_cluster()
+
+    def _check_finished_cluster(self) -> None:
+        """An unreachable cluster isn't a Stop, because the run may still have to add it to the client configuration."""
+        problem = self.client_setup.connection_problem()
+        if not problem:
+            self.destination_check.check_contents(self.saved_keys())
+            return
+        advice = (self.client_setup.connection_advice() if self.destination.configuration() else
+                  "The runbook will add the destination to the client configuration when the migration starts.")
+        self.report.finding(Level.NOT_CHECKED, f"cloudhsm-cli can't reach the destination, {self.destination.id}, so "
+                            f"the preflight didn't check its users and keys. {problem} {advice}")
 
     def _check_existing_destination(self) -> None:
         if self.destination.id == self.source.id:

@@ -148,7 +148,10 @@ class FinalInventory:
                 self.report_gap(cluster, reason)
 
     def record_rejected_logins(self, clusters: Sequence[Cluster]) -> None:
-        """Adds each failed login to the inventory, which otherwise wouldn't show that a password doesn't work."""
+        """Adds each failed login to the inventory, which otherwise wouldn't show that a password doesn't work.
+
+        An empty list is saved too, so that copying the directory over an earlier copy replaces that copy's failures.
+        """
         gaps = []
         for cluster in clusters:
             for account in cluster.accounts():
@@ -159,7 +162,7 @@ class FinalInventory:
                                  "reason": f"user {account.name} couldn't log in during the migration"})
         if gaps:
             self._is_complete = False
-            (self.directory / "logins.json").write_text(json.dumps({"collect-gaps": gaps}) + "\n")
+        (self.directory / "logins.json").write_text(json.dumps({"collect-gaps": gaps}) + "\n")
 
     def finish(self) -> None:
         """Protects a complete inventory from being replaced by the next run."""

@@ -4,6 +4,7 @@
 import json
 import os
 import random
+import re
 import shutil
 
 import lab
@@ -237,6 +238,26 @@ class InPlaceTest(RunbookTest):
 
 
 class NewClusterTest(RunbookTest):
+    def test_a_finished_cluster_that_is_unreachable_is_reported_as_not_checked(self):
+        inventory = Inventory(random.Random(8), 1, "hsm2m.medium")
+        inventory.add("data")
+        self.make_estate(inventory)
+        self.make_plan("--to", "cluster")
+        self.migrate()
+        clone = self.new_cluster()
+        unchecked = f"Not checked: cloudhsm-cli can't reach the destination, {clone}, .*"
+        reachable = self.migrate("--preflight").stdout
+        self.assertNotRegex(reachable, unchecked)
+        self.estate.lab_command("fault", "set", "--kind", "unreachable", "--cluster-id", clone)
+        unreachable = self.migrate("--preflight").stdout
+        self.assertRegex(unreachable, unchecked + "security group")
+        self.assertEqual(*(re.search(r"--approve (\w+)", page)[1] for page in (reachable, unreachable)))
+        self.estate.lab_command("fault", "clear")
+        self.estate.run("configure-cli", "remove-cluster", "--cluster-id", clone, check=True)
+        result = self.migrate()
+        self.assertRegex(result.stderr, unchecked + "doesn't include the destination")
+        self.verify(result)
+
     @lab.exhaustive
     def test_new_cluster_matches_the_plan_if_the_client_has_no_cluster_id(self):
         inventory = Inventory(random.Random(8), 1, "hsm2m.medium")
@@ -271,6 +292,19 @@ class NewClusterTest(RunbookTest):
 
 
 class FileTest(SmallEstate):
+    def test_a_second_copy_of_the_directory_replaces_the_failed_logins_of_the_first(self):
+        self.plan_to_other("data")
+        self.on_other("admin", "user", "create", "--username", "user0", "--role", "crypto-user", "--password",
+                      "An0ther-Passw")
+        workstation = self.estate.path("workstation")
+        self.migrate(status=1)
+        shutil.copytree(self.book, workstation)
+        self.assertIn(b"user0", self.estate.read("workstation/lists-rehearsal/logins.json"))
+        self.migrate("--destination-credentials", self.estate.write("other", "crypto-user user0:An0ther-Passw\n"))
+        shutil.copytree(self.book, workstation, dirs_exist_ok=True)
+        self.estate.lab_command("verify", "--plan", "workstation/plan.json", "--inventory",
+                                "workstation/lists-rehearsal")
+
     def test_existing_files_are_not_overwritten(self):
         self.plan_to_other("guarded")
         names = ["approval/user0.sig", "approval/token.json", "state/work/notes", "lists-rehearsal/source/gaps.json"]
