@@ -27,9 +27,9 @@ from .waiting import BACKOFF_SECONDS, Waiter
 from .wrapping import Wrapper
 
 TRUE_BY_DEFAULT = ("extractable", "private", "sensitive", "destroyable", "modifiable")
-IF_REFERENCE_WAS_REUSED = (" A key list doesn't identify this key, and an HSM can reuse the reference of a deleted "
-                           "key. If the source's key is newer than the migrated key, don't change the migrated key, "
-                           "but plan into a new directory.")
+IF_REFERENCE_WAS_REUSED = (" A key list doesn't identify this key, and either cluster can reuse the reference of a "
+                           "deleted key. If the source's key is newer than the migrated key, or if the copy was "
+                           "deleted, don't change the destination's key, but plan into a new directory.")
 
 
 def initial_attributes(key: Key) -> list[str]:
