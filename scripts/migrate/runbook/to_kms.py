@@ -392,6 +392,7 @@ class Route(CopyingRoute):
         self._check_imports(kms_keys)
         self._check_earlier_imports(kms_keys)
         self._check_recorded_key_pairs(kms_keys)
+        self._report_orphans(kms_keys)
 
     def _check_imports(self, kms_keys: Sequence[KmsKey]) -> None:
         by_arn = {kms_key.arn: kms_key for kms_key in kms_keys}
@@ -443,6 +444,20 @@ class Route(CopyingRoute):
             if (planned and planned.is_waived and reference not in self.earlier_copies
                     and copy and copy.public_key == self._public_key_of(planned)):
                 self.earlier_copies[reference] = self._judge_earlier_import(planned, copy)
+
+    def _report_orphans(self, kms_keys: Sequence[KmsKey]) -> None:
+        """Names each usable import whose original is gone. "localhsm verify" warns about the same KMS keys."""
+        source_keys = self.final_keys(self.source)
+        if source_keys is None:
+            return  # A missing list is reported with the inventory.
+        for kms_key in kms_keys:
+            reference = self._kms_keys.original_of(kms_key)
+            if (reference and reference not in self.plan.keys and reference not in source_keys
+                    and kms_key.state == "Enabled"):
+                self.report.note("These KMS keys were imported from the source, according to their descriptions, their "
+                                 "tags, or the saved progress. Neither the plan nor the source's inventory has their "
+                                 "originals. Before cutover, check whether applications should still use them.",
+                                 f"{kms_key.arn}, imported from key {reference}")
 
     def _public_key_of(self, planned: PlannedKey) -> bytes:
         """Returns an empty value if the key has no known public key."""

@@ -4,7 +4,6 @@
 #include "base/time.h"
 #include "json/json.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 static const char *skip_text(const char *text, const char *beginning)
@@ -41,6 +40,7 @@ static void read_kms_key(struct verification *verification, const struct json *o
 	key->usage = pool_text(&verification->pool, json_text(metadata, "KeyUsage"));
 	key->expires = strcmp(json_text(metadata, "ExpirationModel"), "KEY_MATERIAL_EXPIRES") == 0;
 	key->facts.reference = described_reference(verification, key->description);
+	key->original = key->facts.reference;
 	if (*key->arn == '\0' || *key->state == '\0' ||
 	    (*public_key != '\0' &&
 		!(bytes_from_base64(&spki, public_key, strlen(public_key)) &&
@@ -75,6 +75,8 @@ void verify_read_kms_keys(struct verification *verification, const struct json *
 	verification->n_unreadable_kms_keys = json_count(json_member(list, "unreadable"));
 	for (const struct json *at = json_first(keys); at; at = json_next(at))
 		read_kms_key(verification, at);
+	array_sort(verification->kms_keys, verification->n_kms_keys, sizeof(struct kms_key),
+	    compare_texts);
 }
 
 static bool awaits_deletion(const struct kms_key *key)
@@ -133,11 +135,11 @@ static void keep_best_match(struct planned_key *key, struct kms_key *candidate)
 		key->kms_key = candidate;
 }
 
-static struct kms_key *find_by_arn(const struct verification *verification, const char *arn)
+struct kms_key *verify_find_kms_key(const struct verification *verification, const char *arn)
 {
 	const struct kms_key wanted = {.arn = or_empty(arn)};
 
-	return bsearch(&wanted, verification->kms_keys, verification->n_kms_keys, sizeof(wanted),
+	return array_find(&wanted, verification->kms_keys, verification->n_kms_keys, sizeof(wanted),
 	    compare_texts);
 }
 
@@ -147,7 +149,7 @@ static struct kms_key *find_by_arn(const struct verification *verification, cons
  */
 static void pair_recorded_import(const struct verification *verification, struct planned_key *key)
 {
-	struct kms_key *recorded = find_by_arn(verification, key->recorded_arn);
+	struct kms_key *recorded = verify_find_kms_key(verification, key->recorded_arn);
 
 	if (!recorded || key_differences(&key->wanted, &recorded->facts, ALL_FACTS) != 0)
 		return;
@@ -168,13 +170,12 @@ void verify_pair_kms_keys(struct verification *verification)
 
 	if (count == 0)
 		return;
-	qsort(all, count, sizeof(*all), compare_texts);
 	for (size_t i = 0; i < count; i++)
 		keep_best_match(
 		    FIND_REFERENCE(plan->keys, plan->n_keys, all[i].facts.reference), &all[i]);
 	for (size_t i = 0; i < plan->n_keys; i++) {
 		struct planned_key *key = &plan->keys[i];
-		struct kms_key *recorded = find_by_arn(
+		struct kms_key *recorded = verify_find_kms_key(
 		    verification, key->runbook_result ? key->runbook_result->new_reference : NULL);
 
 		if (recorded && recorded->facts.reference == 0 && !recorded->is_paired)
@@ -241,11 +242,29 @@ void verify_judge_kms_key(
 			      "recorded for the source key.";
 }
 
+/* Returns true for an enabled import whose original is in neither the plan nor the source. */
+static bool is_orphaned(const struct verification *verification, const struct kms_key *key)
+{
+	const struct migration_plan *plan = &verification->plan;
+	const struct verify_side *source = &verification->source;
+
+	return key->original != 0 && strcmp(key->state, "Enabled") == 0 && source->cluster &&
+	       !FIND_REFERENCE(plan->keys, plan->n_keys, key->original) &&
+	       !FIND_REFERENCE(source->keys, source->n_keys, key->original);
+}
+
 void verify_add_extra_kms_keys(struct verification *verification)
 {
 	for (size_t i = 0; i < verification->n_kms_keys; i++) {
 		const struct kms_key *key = &verification->kms_keys[i];
 
+		if (is_orphaned(verification, key))
+			verify_warn(verification, TOPIC_CLUSTER,
+			    "KMS key %s was imported from key %s, according to its description or "
+			    "the runbook's saved progress. Neither the plan nor the source's "
+			    "inventory has that original. Before cutover, check whether "
+			    "applications should still use the KMS key.",
+			    key->arn, verify_reference(verification, key->original));
 		if (!key->is_paired)
 			verify_add_row(verification, &verification->keys,
 			    &(struct row){.name = key->description,

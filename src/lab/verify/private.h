@@ -174,6 +174,8 @@ struct kms_key {
 	const char *arn; /* Must be the first field, because compare_texts() sorts by it. */
 	const char *description, *state, *spec, *usage;
 	bool expires, is_paired;
+	/* The imported key's reference, from the description or else the saved progress, or 0. */
+	uint64_t original;
 	/*
 	 * The KMS key's public key. 'facts.reference' is the reference of the original CloudHSM
 	 * key, or 0 if unknown.
@@ -308,7 +310,7 @@ struct verification {
 	const char **other_destinations;
 	size_t n_other_destinations;
 	struct created_clone created_clone;
-	struct kms_key *kms_keys;
+	struct kms_key *kms_keys; /* Sorted by ARN. */
 	size_t n_kms_keys, n_unreadable_kms_keys;
 	bool has_kms_list;
 	int64_t kms_listed_at; /* When the KMS keys were listed, or 0 if unknown. */
@@ -491,11 +493,13 @@ bool verify_is_preexisting(const struct verification *verification, const struct
 
 /* Reads the keys from a kms-keys.json file. Ignores a file that describes another Region. */
 void verify_read_kms_keys(struct verification *verification, const struct json *list);
+/* Returns the KMS key that has this ARN, or NULL. 'arn' may be NULL. */
+struct kms_key *verify_find_kms_key(const struct verification *verification, const char *arn);
 void verify_pair_kms_keys(struct verification *verification);
 /* Compares a key in the migration plan with its copy in KMS, and stores the result in 'row'. */
 void verify_judge_kms_key(
     struct verification *verification, const struct planned_key *key, struct row *row);
-/* Adds a result row for each KMS key that matches no key in the migration plan. */
+/* Adds a row for each KMS key that matches no planned key, and warns if an original is gone. */
 void verify_add_extra_kms_keys(struct verification *verification);
 
 /* Records a key that was excluded or can't be migrated. */

@@ -92,10 +92,17 @@ static void read_finished_item(
 	} else if (plan->kind == DESTINATION_KMS && starts_with(item, "key:") &&
 		   verify_parse_reference(item + strlen("key:"), &reference)) {
 		struct planned_key *key = FIND_REFERENCE(plan->keys, plan->n_keys, reference);
+		struct kms_key *copy;
+		const char *arn;
 
 		(void)next_field(pool, &line);
+		arn = next_field(pool, &line);
 		if (key)
-			key->recorded_arn = next_field(pool, &line);
+			key->recorded_arn = arn;
+		/* A key pair has two records with the same ARN, and the private key's is first. */
+		copy = verify_find_kms_key(verification, arn);
+		if (copy && copy->original == 0)
+			copy->original = reference;
 	}
 }
 

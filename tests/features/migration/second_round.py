@@ -140,6 +140,25 @@ class LabelsTest(Case):
         self.run_new_plan("--filter", "attr.label=new")
         self.assertEqual(self.rows()[new]["proof"], "witness")
 
+    def test_a_deleted_copy_whose_reference_was_reused_is_migrated_from_a_new_directory(self):
+        def generate(cluster, label):
+            return self.estate.ask("key", "generate-symmetric", "generic-secret", "--label", label, "--cluster-id",
+                                   cluster, "--key-length-bytes", "32", as_user=login("user0"))["key"]["key-reference"]
+
+        original, stranger = generate(SOURCE, "seal"), generate(self.other, "stranger")
+        self.run_new_plan("--filter", "attr.label=seal")
+        copy = self.rows()[original]["new-reference"]
+        self.estate.ask("key", "delete", "--filter", f"key-reference={copy}", "--cluster-id", self.other,
+                        as_user=login("user0"))
+        record, = self.book.glob("state/finished-*")
+        record.write_text(record.read_text().replace(f" {copy} ", f" {stranger} "))
+        self.assertRegex(self.run_new_plan("--filter", "attr.label=seal", status=1).stderr,
+                         "if the copy was deleted, don't change .* plan into a new directory")
+        shutil.rmtree(self.book)
+        self.run_new_plan("--filter", "attr.label=seal")
+        self.assertEqual(self.rows()[original]["proof"], "witness")
+        self.assertNotEqual(self.rows()[original]["new-reference"], stranger)
+
     def test_a_replaced_key_can_be_relabeled_and_excluded(self):
         self.estate.ask("key", "generate-symmetric", "aes", "--label", "trial", "--key-length-bytes", "32",
                         "--cluster-id", self.other, as_user=login("user0"))
@@ -310,6 +329,32 @@ class EarlierCopiesTest(Case):
             self.assertCounts(0, "3 of 3 keys were migrated. 3 migrated keys passed verification")
         self.aws("kms", "delete-imported-key-material", "--key-id", pair)
         self.assertCounts(0, "1 of 3 keys was migrated, and 2 exist only on the source")
+
+    def assertOrphans(self, *arns):
+        """Asserts that the migration passes, and that its summary and 'localhsm verify' name only these KMS keys."""
+        result = self.migrate()
+        self.assertEqual(re.findall(r"(arn:\S+), imported from key", result.stdout), list(arns))
+        self.assertEqual(re.findall(r"(arn:\S+) was imported from key", json.dumps(self.verify(result))), list(arns))
+
+    def test_an_enabled_kms_key_is_reported_once_its_original_is_in_neither_the_plan_nor_the_source(self):
+        self.make_plan("--to", "kms")
+        self.migrate()
+        imported, = self.kms_keys()[min(self.before)]
+        self.change(SOURCE, "trial", "delete")
+        self.assertOrphans()
+        self.make_plan("--to", "kms")
+        self.assertOrphans(imported)
+        self.estate.lab_command("kms", "disable-key", "--key-id", imported, "--region", REGION)
+        self.assertOrphans()
+
+    def test_a_key_pair_with_an_edited_description_is_reported_only_if_its_private_key_is_deleted(self):
+        for deleted in "public", "private":
+            pair = self.import_key_pair()
+            self.estate.lab_command("kms", "update-key-description", "--key-id", pair, "--description", "Production",
+                                    "--region", REGION)
+            self.change(SOURCE, deleted, "delete")
+            self.make_plan("--to", "kms", *ONE_KEY)
+            self.assertOrphans(*[pair] if deleted == "private" else [])
 
     def test_an_expiring_key_pair_fails_only_while_the_plan_relies_on_its_private_key(self):
         target = "--key-id", self.import_key_pair()
