@@ -136,9 +136,12 @@ static int refuse_no_cluster(
 	struct bytes causes = BYTES_INIT;
 	int rc;
 
-	for (size_t i = 0; i < saved->n_notes && i < 3; i++)
-		bytes_append_format(
-		    &causes, ". %s: %s", saved->notes[i].what, saved->notes[i].reason);
+	/* The notes about other files must not hide a damaged cluster list. */
+	for (size_t i = 0; i < saved->n_notes; i++) {
+		if (i < 3 || reader_has_word(saved->notes[i].what, "clusters.json"))
+			bytes_append_format(
+			    &causes, ". %s: %s", saved->notes[i].what, saved->notes[i].reason);
+	}
 	rc = error_raisef(err, ERR_LAB,
 	    "No clusters were found in directory %s. The directory should contain the output of "
 	    "'aws cloudhsmv2 describe-clusters'%s",

@@ -179,6 +179,11 @@ class InventoryOption(ListsCase):
         for text, problem in (intact[:200], "truncated or damaged"), ("", "the file is empty"):
             self.estate.write(f"{directory}/{path}", text)
             self.assertRegex(error("production"), f"file {path} has a problem: .*{problem}")
+        backups = [{"BackupId": f"backup-{letter * 11}", "BackupState": "READY", "ClusterId": CLUSTER}
+                   for letter in "abc"]
+        directory = self.save({"backups.json": {"Backups": backups}})
+        self.estate.write(f"{directory}/clusters.json", intact[:200])
+        self.assertRegex(error("production"), "No clusters were found.*clusters.json: .*truncated or damaged")
 
     def test_lists_is_a_synonym_for_inventory(self):
         saved = self.save(cluster_files([key(1, "k")]))
