@@ -347,9 +347,11 @@ int compare_find_step(struct user_pair *pair, struct user_step *step, struct err
 		step_to_surplus(pair, step);
 		return compare_guard_step(pair, step, err);
 	}
+	/* Return early, because ask_copies() counts all users, and find_keys() reads all keys. */
+	if (needs_no_step(pair))
+		return 0;
 	rc = ask_copies(pair, err);
-	/* find_keys() reads all keys, so it runs only if a step can depend on the result. */
-	if (rc == 0 && !needs_no_step(pair))
+	if (rc == 0)
 		rc = b ? find_keys(pair, &has_keys, err) : ask_room(pair, &step->refusal, err);
 	if (rc != 0)
 		return rc;

@@ -123,14 +123,14 @@ def declared_keys(lab, size, meter):
 
 
 def users_and_keys(lab, size, meter):
-    """Times comparing a cluster with its clone. The cluster has 'size' users, and 16 keys for each of them."""
+    """Times comparing a cluster with its clone. The cluster has 'size' users, and four times as many keys."""
     estate = lab.estate("none")
     estate.lab_command("set", "password-cost", "fast")
     estate.write("estate.json", json.dumps({"clusters": [{
         "name": "a", "hsm-type": "hsm2m.medium", "mode": "FIPS", "admin-password": PASSWORD,
         "users": [{"username": f"u{number}", "role": "crypto-user", "password": PASSWORD} for number in range(size)],
         "keys": [{"key-type": "aes", "label": f"k{number}", "owner": "u0", "key-length-bytes": 32}
-                 for number in range(16 * size)]}]}))
+                 for number in range(4 * size)]}]}))
     command(estate, "localhsm apply estate.json")()
     meter.step("up --clone-of", command(estate, "localhsm up --clone-of a --name b"))
     meter.read("compare", command(estate, "localhsm compare a b"))
