@@ -274,6 +274,9 @@ enum loss { LOSS_NONE, LOSS_NOT_WRAPPED, LOSS_NOT_SAVED };
 static enum loss find_loss_by_reference(const struct setup *setup, size_t number,
     const struct drill_state *state, const struct password_notes *notes)
 {
+	/* If some exports are unreadable, the readable one might be only a scratch copy. */
+	const bool can_read_all = setup->exports.n_saved == setup->exports.n_wrapped;
+
 	for (size_t i = 0; i < setup->n_exported_keys; i++) {
 		const struct exported_key *key = &setup->exported_keys[i];
 
@@ -282,7 +285,8 @@ static enum loss find_loss_by_reference(const struct setup *setup, size_t number
 			continue;
 		if (!was_wrapped(notes, key->reference))
 			return LOSS_NOT_WRAPPED;
-		if (key->is_saved && !is_saved(setup, number, notes, key->reference))
+		if (can_read_all && key->is_saved &&
+		    !is_saved(setup, number, notes, key->reference))
 			return LOSS_NOT_SAVED;
 	}
 	return LOSS_NONE;
