@@ -81,12 +81,19 @@ class ApplicationTest(DrillCase):
         self.assertEqual((0, ("same", None, 1), ("same", None, 1)),
                          self.outcomes(stops, [THROTTLING, "encrypt:10:throttled"], "--allow-failed-requests"))
         self.assertEqual([(False, 0), (None, None)], self.recoveries)
-        self.assertRegex(self.summary, "Recovery wasn't tested.*--request")
+        self.assertRegex(self.summary, rf"Recovery wasn't tested in the trial {THROTTLING}, [^.]*\. To test.*--request")
+
+    def test_report_counts_only_calls_that_failed_after_the_fault(self):
+        for code, outcome in (("sys.exit(not all(works(key) for _ in range(10)))", r"again\. Its recovery"),
+                              (KEEPS_ITS_KEY + "; sys.exit(not all(results))", r"again\. After the fault, 9 of its")):
+            result = self.run_application(code, "--only", OUTAGE, "--output", "text")
+            self.assertRegex(" ".join(result.stdout.split()), "didn't work " + outcome)
 
     def test_recovery_is_untested_if_the_command_fails(self):
         self.assertEqual((0, ("recovered", None, 2)),
                          self.outcomes(KEEPS_ITS_KEY + "; sys.exit(not all(results))", [OUTAGE]))
         self.assertEqual([(False, 9)], self.recoveries)
+        self.assertIn("9 calls failed after the fault", self.summary)
 
     def test_library_from_the_previous_release_is_reported(self):
         result = self.run_application(r'''

@@ -505,7 +505,8 @@ class MissingWorkTest(DrillCase):
         self.assertEqual(result.status, 0, result)
         self.assertEqual(re.findall(r"(\w+:1:\S+): 'TagResource'", result.stdout)[:2],
                          ["ListKeys:1:unreachable", "ListKeys:1:throttled"])
-        self.assertRegex(result.stdout, "2 same +The command succeeded, but made fewer changes")
+        self.assertRegex(result.stdout, r"ListKeys:1 +same\? ")
+        self.assertRegex(result.stdout, r"2 same\? +The command succeeded, but made fewer changes")
 
     def test_skipped_replacement_of_an_hsm_fails(self):
         script = self.hsm_functions() + "for old in $(hsms 0); do add; delete $old; done"
@@ -582,6 +583,18 @@ class MissingWorkTest(DrillCase):
                 ("wrap data; copy data; delete data; wrap other; delete other", "key-delete:2:killed", "stuck"),
                 ("wrap data; copy data; delete data; delete copy", "key-delete:2:throttled", "stuck")):
             self.assertEqual(self.verdicts(functions + script, name)[0][0], verdict, (script, name))
+
+    def test_scratch_file_of_compressed_exports_is_not_the_only_copy(self):
+        self.estate.ask("key", "generate-symmetric", "aes", "--key-length-bytes", "32", "--label", "other",
+                        as_user=lab.ALICE)
+        script = """status=0
+            for key in data other; do
+                [ "$(keys $key)" != '[]' ] || continue
+                alice key wrap aes-no-pad --payload-filter attr.label=$key --wrapping-filter attr.label=kek >scratch &&
+                    gzip <scratch >$key.gz && alice key delete --filter attr.label=$key || status=1
+            done
+            exit $status"""
+        self.assertEqual(self.verdicts(script, "key-delete:1:refuses")[0][0], "stuck")
 
     def test_password_that_an_earlier_run_printed_is_not_lost(self):
         script = """if mkdir created; then

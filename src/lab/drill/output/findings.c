@@ -155,9 +155,10 @@ static void say_lapse(struct page *page, const struct drill_trial *trial)
 	if (lapse->reason == REASON_NO_RECOVERY || lapse->is_recovery_untested) {
 		page_say(page, "The fault ended, but the process ");
 		page_quote(page, lapse->program);
-		page_say(page, " didn't work again. After the fault, %zu of its calls failed",
-		    (size_t)lapse->n_failed);
-		page_say(page, "%s", lapse->n_failed > 0 ? ": " : "");
+		page_say(page, " didn't work again");
+		if (lapse->n_failed > 0)
+			page_say(
+			    page, ". After the fault, %u of its calls failed: ", lapse->n_failed);
 		page_say_visible(page, lapse->errors);
 		page_say(
 		    page, lapse->is_recovery_untested ? ". Its recovery wasn't tested. " : ". ");

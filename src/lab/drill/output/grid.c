@@ -59,9 +59,9 @@ static const struct mark {
 	"A process kept running, but never worked again. The command wasn't rerun."},
     [MARK_NO_WAIT] = {"no wait", "NO WAIT", PAGE_BAD,
 	"The command failed when asynchronous operations took time. It wasn't rerun."},
-    [MARK_SAME_FEWER] = {"same", "same", PAGE_WARNING,
+    [MARK_SAME_FEWER] = {"same?", "same?", PAGE_WARNING,
 	"The command succeeded, but made fewer changes than the baseline."},
-    [MARK_RECOVERED_FEWER] = {"recovered", "recov.", PAGE_WARNING,
+    [MARK_RECOVERED_FEWER] = {"recovered?", "recov?", PAGE_WARNING,
 	"A rerun succeeded, but the runs made fewer changes than the baseline."},
     [MARK_MISSED] = {"missed", "missed", PAGE_NEUTRAL,
 	"No fault was injected, because the command never sent the request that was supposed to "

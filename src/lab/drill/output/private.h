@@ -29,8 +29,9 @@
 #define DRILL_NOT_COMPARED                                                                         \
 	"The drill didn't check the command's output, or the contents of the files that the "      \
 	"command wrote. It also didn't check session keys, tags, grants, key policies, backup "    \
-	"settings, CloudHSM Classic resources, or the key material of new keys. It didn't test "   \
-	"whether an exported key can still be unwrapped if the command replaced the wrapping key."
+	"settings, the Availability Zones of HSMs, CloudHSM Classic resources, or the key "        \
+	"material of new keys. It didn't test whether an exported key can still be unwrapped if "  \
+	"the command replaced the wrapping key."
 
 /* Returns the number of trials that had the specified result. */
 size_t drill_count(const struct drill *drill, enum drill_verdict verdict);

@@ -234,12 +234,16 @@ static void append_warnings(const struct drill_view *view, struct bytes *out)
 		    "or might not detect failures, as with curl without -f.");
 	if (scenario_find_lockout(view->drill))
 		bytes_append_text(out, " A password change leads to a lockout.");
-	if (untested)
-		bytes_append_format(out,
-		    " Recovery wasn't tested, because the command ended before a process worked "
-		    "again. In the trial %s, %zu %s failed after the fault. To test whether a "
-		    "service recovers, use --request.",
-		    untested->name, COUNTED((size_t)untested->lapse.n_failed, "call"));
+	if (!untested)
+		return;
+	bytes_append_format(out,
+	    " Recovery wasn't tested in the trial %s, because the command ended before a process "
+	    "worked again.",
+	    untested->name);
+	if (untested->lapse.n_failed > 0)
+		bytes_append_format(out, " In that trial, %zu %s failed after the fault.",
+		    COUNTED((size_t)untested->lapse.n_failed, "call"));
+	bytes_append_text(out, " To test whether a service recovers, use --request.");
 }
 
 static void append_success(const struct drill_view *view, struct bytes *out)
