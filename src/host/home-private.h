@@ -84,7 +84,8 @@ MUST_CHECK int home_apply_sandbox(struct home *home, struct error *err);
 /*
  * Keeps a sandboxed process from writing its log to the user's permanent client directory. If the
  * configured log file is in that directory, the configuration is changed to use a file in the
- * sandbox. Returns 0 or ERR_MEMORY.
+ * sandbox. A Client SDK 3 configuration is left alone, because its log is always in the client
+ * directory that home_apply_sandbox() allowed. Returns 0 or ERR_MEMORY.
  */
 MUST_CHECK int home_redirect_log(struct config *config, struct error *err);
 

@@ -195,7 +195,8 @@ int home_apply_sandbox(struct home *home, struct error *err)
 int home_redirect_log(struct config *config, struct error *err)
 {
 	const char *client = sandbox_value(CLIENT_VARIABLE);
-	char *log = client ? config_log_path(config) : NULL, *moved = NULL;
+	char *log = client && !config_is_sdk3(config) ? config_log_path(config) : NULL;
+	char *moved = NULL;
 	char *name = log ? strrchr(log, '/') : NULL;
 	int rc = 0;
 

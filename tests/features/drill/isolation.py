@@ -127,6 +127,20 @@ class EstateTest(IsolationCase):
             self.passes(machine, f"""LOCALHSM_HOME={self.estate.home} LOCALHSM_CLIENT={self.estate.client} carol
                 touch {self.estate.home}/new {self.estate.client}/etc/new; [ -e "$LOCALHSM_CLIENT/etc/new" ]""")
 
+    def test_management_utility_starts_with_several_hsms(self):
+        self.estate.write("lab.json", json.dumps(
+            {"clusters": [{"name": "old", "hsm-type": "hsm1.medium", "hsms": 2, "admin-password": PASSWORD}]}))
+        script = f"""configure -a 10.0.1.4
+            printf '%s\\n' 'loginHSM CO admin {PASSWORD}' 'createUser CU carol {PASSWORD}' y quit |
+                cloudhsm_mgmt_util /opt/cloudhsm/etc/cloudhsm_mgmt_util.cfg
+            cloudhsm-cli user list | grep -q carol
+            localhsm doctor"""
+        for name, machine in MACHINES.items():
+            with self.subTest(name):
+                result = self.start(machine, script, "run", "--apply", "lab.json")
+                self.assertEqual(result.status, 0, result)
+                self.passes(machine, script, "--apply", "lab.json", "--only", "user-change:1:throttled")
+
     def test_without_mounts_original_estate_and_client_are_blocked(self):
         for machine in all_of(self, WITHOUT_MOUNTS):
             for name, path in ("LOCALHSM_HOME", self.estate.home), ("LOCALHSM_CLIENT", self.estate.client):
