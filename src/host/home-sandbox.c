@@ -158,11 +158,12 @@ static int refuse(const char *path, struct error *err)
 	const char *command = sandbox_variable(TRIAL_DIRECTORY) ? "drill" : "run";
 
 	sandbox_report_refusal();
-	return error_raisef(err, ERR_RUN,
+	error_raisef(err, ERR_RUN,
 	    "A command under localhsm %s must not use %s, because that directory is outside the "
 	    "temporary estate. Leave LOCALHSM_HOME and LOCALHSM_CLIENT as they were set by "
 	    "localhsm %s",
 	    command, path, command);
+	return error_classify(err, ERR_RUN, CAUSE_NOT_IN_SANDBOX, 0);
 }
 
 int home_check_sandbox_access(struct error *err)

@@ -69,6 +69,17 @@ class Advice(JavaTest):
         self.assertIn("catch (Exception e)", done.data["findings"][0]["example"])
         self.assertEqual(["Destroyable.destroy", "SecureRandom.nextBytes"], done.data["untested-requests"])
 
+    def test_drill_says_how_the_jvm_selected_a_refused_estate(self):
+        self.start("hsm2m")
+        outside = os.path.join(self.lab.dir, "outside")
+        os.mkdir(outside)
+        for words in (("-Dlocalhsm.jce.estate=memory", "Drilled"), (f"-Dlocalhsm.jce.estate={outside}", "Drilled"),
+                      ("Closing",)):
+            done = self.estate.run("localhsm", "drill", "--", *self.words(f"-Djava.io.tmpdir={outside}", *words),
+                                   env=USER, timeout=500)
+            self.assertEqual(1, done.status, done)
+            self.assertIn("the property localhsm.jce.estate or the class LocalHsm", done.data)
+
     def test_tls_with_an_ec_key(self):
         self.start("hsm2m")
         line, = examples("TLS with an EC key")
