@@ -639,9 +639,10 @@ static void write_details(struct bytes *text)
 	    "injected ('missed') as 'same'.",
 
 	    "If a trial is 'same' or 'recovered', but its runs together made fewer changes of some "
-	    "type than the baseline, the report warns, and names the trial and the type. The "
-	    "warning doesn't affect the result or the exit status, because a correct command can "
-	    "have an optional step. In JSON, the trial's field 'missing-changes' lists the types. "
+	    "type than the baseline, the report warns, names the trial and the type, and shows the "
+	    "result as 'same?' or 'recovered?'. The warning doesn't affect the result in JSON or "
+	    "the exit status, because a correct command can have an optional step. In JSON, the "
+	    "trial's field 'missing-changes' lists the types. "
 	    "The rule has two limits: a repeated change hides a skipped one of the same type, and "
 	    "a 'lost-write' on a cluster's only HSM counts as made.",
 
@@ -738,13 +739,16 @@ static void write_details(struct bytes *text)
 	    "key synchronization. The drill then advances the simulated clock by six minutes. "
 	    "The drill postpones the daily backups by the length of each of these waits, so its "
 	    "waits never cause a backup. A command that advances the clock itself still gets its "
-	    "backups.",
+	    "backups. A backup's expiry or a KMS key's scheduled deletion can fall within "
+	    "the drill's waits, and make a correct command fail the drill.",
 
 	    "If the estate has no lag and the command makes an asynchronous call, such as "
 	    "CreateHsm, the trial 'waits' runs the command once with 'lag short', even with "
 	    "--only. Unless the command succeeds with the baseline's result, the reason is "
 	    "'missing-wait', which is as severe as 'silent'. The trial has the baseline's time "
-	    "limit. If it times out, the report says that the waits weren't tested.",
+	    "limit. If it times out, the report says that the waits weren't tested. A command that "
+	    "resets the estate with 'localhsm snapshot load --replace' or 'localhsm destroy' loses "
+	    "the drill's lag, even in the trial 'waits'.",
 
 	    "The trial 'waits' also fails if the command deletes an active HSM while its own new "
 	    "HSM in that cluster is still being created, and fewer than two active HSMs remain. In "
@@ -760,6 +764,10 @@ static void write_details(struct bytes *text)
 	    "be unwrapped if the command replaced the wrapping key. A trial also fails if the "
 	    "command reports success, but a file that it normally writes to the working directory "
 	    "is missing or empty.",
+
+	    "The drill can't read a compressed or encrypted export. If a trial stops early, an "
+	    "overwritten file therefore makes it 'lost' only if the drill can read all of the "
+	    "baseline's exports of deleted keys.",
 
 	    "The drill also checks that the command doesn't lose a password that it sets. The "
 	    "drill searches for the password in temporary files, and in the directories that it "
@@ -797,7 +805,7 @@ static void write_details(struct bytes *text)
 	    "as 'localhsm up'. The drill doesn't check the command's output, or the "
 	    "contents of the files that the command writes. It also ignores session keys, logs, "
 	    "tags, grants, resource policies, automatic backups, backup settings such as "
-	    "NeverExpires, and CloudHSM Classic resources. "
+	    "NeverExpires, the Availability Zones of HSMs, and CloudHSM Classic resources. "
 	    "When the drill compares new keys between runs, it checks their labels, owners, and "
 	    "attributes, but ignores their key material and IDs. If the command sets up MFA for an "
 	    "admin, the drill doesn't check that the command saves the private key.",
@@ -843,6 +851,8 @@ const struct command command_drill = {
 	{"Reproduce one trial (a throttled CreateKey call), and show the output",
 	    "drill --only CreateKey:1:throttled --output text -- localhsm kms create-key"},
     }),
+    .failure = "The drill failed, or couldn't run. Your command can fail in a trial although the "
+	       "drill passes. To choose which results fail the drill, use --fail-on.",
     .reply = &drill_reply,
     .style = ANSWER_CLOUDHSM,
     .is_text = output_is_text,

@@ -648,6 +648,7 @@ const struct command command_run = {
     .flags = COMMAND_PRIVATE,
     .section = {"GUESSES", write_guesses},
     .statuses = statuses,
+    .failure = "Your command exited with status 1, or --fail-on changed its status from 0.",
     .check = check,
     .run = run_command,
 };
