@@ -72,7 +72,6 @@ struct statuses {
 	bool session, plain;
 	const struct exit_status *own; /* of a format that has its own */
 	const struct exit_status *extra; /* of a command that has additional ones */
-	const char *failure;
 };
 
 static void add_statuses(const struct command *command, struct statuses *statuses)
@@ -89,10 +88,6 @@ static void add_statuses(const struct command *command, struct statuses *statuse
 
 static void append_exit_status(const struct statuses *statuses, struct bytes *out)
 {
-	const char *usual_failure = statuses->plain
-	    ? "The command failed. The reason is in the command's output or on standard error."
-	    : "The command couldn't start, or couldn't write its output.";
-
 	bytes_append_text(out, ".Sh EXIT STATUS\n.Bl -tag -width Ds\n");
 	append_status("0",
 	    statuses->session
@@ -100,7 +95,11 @@ static void append_exit_status(const struct statuses *statuses, struct bytes *ou
 		    "commands failed."
 		: "Success.",
 	    out);
-	append_status("1", statuses->failure ? statuses->failure : usual_failure, out);
+	append_status("1",
+	    statuses->plain ? "Failure. The reason is in localhsm's output or on standard "
+		"error."
+			    : "The command couldn't start, or couldn't write its output.",
+	    out);
 	if (statuses->plain)
 		append_status("2", "The command line is invalid.", out);
 	for (const struct exit_status *own = statuses->own; own && own->number; own++)
@@ -323,7 +322,7 @@ static void print_command(
     const struct program *program, const struct command *command, struct bytes *out)
 {
 	const struct command *parent = table_parent(program, command->path);
-	struct statuses statuses = {.failure = command->failure};
+	struct statuses statuses = {.own = NULL};
 
 	add_statuses(command, &statuses);
 	append_head(program, command->path, command->summary, out);

@@ -316,7 +316,6 @@ const struct command command_audit_log = {
 	"out. The CN_CLOSE_SESSION event for that command is written the next time a user logs "
 	"in.\n\n"
 	"## Missing events\n\n"
-	"AWS logs key commands that fail, but localhsm logs only their rejected approvals.\n\n"
 	"Each change is saved in the same database transaction as its log event, so every change "
 	"is logged. If the power fails, recent events may be lost for operations that don't "
 	"change stored data, such as logins and key wrapping. If localhsm doesn't know the number "

@@ -763,11 +763,9 @@ static void write_details(struct bytes *text)
 	    "export the session key too. The drill doesn't test whether an exported key can still "
 	    "be unwrapped if the command replaced the wrapping key. A trial also fails if the "
 	    "command reports success, but a file that it normally writes to the working directory "
-	    "is missing or empty.",
-
-	    "The drill can't read a compressed or encrypted export. If a trial stops early, an "
-	    "overwritten file therefore makes it 'lost' only if the drill can read all of the "
-	    "baseline's exports of deleted keys.",
+	    "is missing or empty. The drill can't read a compressed or encrypted export. If a "
+	    "trial stops early, an overwritten file therefore makes it 'lost' only if the drill "
+	    "can read all of the baseline's exports of deleted keys.",
 
 	    "The drill also checks that the command doesn't lose a password that it sets. The "
 	    "drill searches for the password in temporary files, and in the directories that it "
@@ -851,8 +849,6 @@ const struct command command_drill = {
 	{"Reproduce one trial (a throttled CreateKey call), and show the output",
 	    "drill --only CreateKey:1:throttled --output text -- localhsm kms create-key"},
     }),
-    .failure = "The drill failed, or couldn't run. Your command can fail in a trial although the "
-	       "drill passes. To choose which results fail the drill, use --fail-on.",
     .reply = &drill_reply,
     .style = ANSWER_CLOUDHSM,
     .is_text = output_is_text,

@@ -339,8 +339,8 @@ static int prepare(struct run *run, struct error *err)
 	if (rc == 0)
 		rc = environment_set("LOCALHSM_RUN", "1", err);
 	/* A nested run passes the outer run's default on, even if the variable was unset. */
-	if (rc == 0 && (run->contents.is_strict || sandbox_is_strict()))
-		rc = environment_set(SANDBOX_STRICT_VARIABLE, "on", err);
+	if (rc == 0 && (run->contents.is_strict || sandbox_variable(STRICT_VARIABLE)))
+		rc = environment_set(STRICT_VARIABLE, "1", err);
 	if (rc == 0)
 		rc = export_credentials(run, err);
 	if (rc == 0)
@@ -648,7 +648,6 @@ const struct command command_run = {
     .flags = COMMAND_PRIVATE,
     .section = {"GUESSES", write_guesses},
     .statuses = statuses,
-    .failure = "Your command exited with status 1, or --fail-on changed its status from 0.",
     .check = check,
     .run = run_command,
 };

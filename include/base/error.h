@@ -74,7 +74,6 @@ enum error_cause {
 	 * HTTP server then closes the connection without responding.
 	 */
 	CAUSE_NO_MESSAGE,
-	CAUSE_NOT_IN_SANDBOX, /* The sandbox doesn't allow the directory. Used with ERR_RUN. */
 	CAUSE_REGION_UNKNOWN, /* The requested AWS Region doesn't exist. Used with ERR_LAB. */
 	/*
 	 * The key's owner, or a user with whom the key is shared, doesn't exist on one of the HSMs.

@@ -37,11 +37,8 @@ struct bytes;
  */
 #define SANDBOX_MOUNTED "mounted"
 
-/*
- * 'localhsm run --strict' and the drill set this variable to "on". Strict mode is then the default
- * of every estate that the command opens.
- */
-#define SANDBOX_STRICT_VARIABLE "LOCALHSM_RUN_STRICT"
+/* If this variable is set, strict mode applies to every estate that has no 'strict' setting. */
+#define STRICT_VARIABLE "LOCALHSM_RUN_STRICT"
 
 /*
  * When a sandboxed process is denied access to a directory, it sends this signal to the process
@@ -121,8 +118,6 @@ const char *sandbox_value(const char *name);
  * was started.
  */
 const char *sandbox_variable(const char *name);
-/* Returns true if strict mode applies to an estate that has no 'strict' setting of its own. */
-bool sandbox_is_strict(void);
 /*
  * Reports that this process tried to use a directory outside its sandbox. A signal is sent to each
  * ancestor process that owns a sandbox, such as 'localhsm run'.

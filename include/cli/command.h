@@ -299,8 +299,6 @@ struct command {
 	 * meaning must name the command.
 	 */
 	const struct exit_status *statuses;
-	/* The meaning of exit status 1 in the command's man page, or NULL for the usual text. */
-	const char *failure;
 	/*
 	 * Command-specific data, which lets several commands share one hook function. The hook gets
 	 * this pointer from args_data().

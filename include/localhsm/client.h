@@ -106,8 +106,6 @@ MUST_CHECK int client_login(struct connection *connection, const char *username,
     enum user_role role, const struct secret *password, struct error *err);
 /* Logs out and destroys the session keys. Returns ERR_NOT_LOGGED_IN if no user is logged in. */
 MUST_CHECK int client_logout(struct connection *connection, struct error *err);
-/* Clears the client's login state without logging out of the HSMs. */
-void connection_forget_login(struct connection *connection);
 
 /*
  * Returns the connection's most recent warning, and clears it. Returns NULL if there has been no

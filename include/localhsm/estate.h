@@ -440,8 +440,8 @@ MUST_CHECK int estate_complete(struct estate *estate, enum estate_resource resou
 MUST_CHECK int estate_set(
     struct estate *estate, const char *name, const char *value, struct error *err);
 /*
- * Returns true if the 'strict' setting is on. If 'estate' is NULL, or if the setting is missing or
- * can't be read, returns sandbox_is_strict(). Works both inside and outside a transaction.
+ * Returns true if the 'strict' setting is on. If 'estate' is NULL or has no readable setting,
+ * returns true only under 'run --strict' or a drill. Works both inside and outside a transaction.
  */
 bool estate_is_strict(struct estate *estate);
 

@@ -242,11 +242,8 @@ void session_close(struct session *session)
 	if (connection_role(connection) == ROLE_NONE)
 		return;
 	risk_count_logout(&module.application, connection, true);
-	if (client_logout(connection, &ignored) != 0) {
+	if (client_logout(connection, &ignored) != 0)
 		(void)refuse_error(&ignored);
-		/* The application has no session left in which to retry the logout. */
-		connection_forget_login(connection);
-	}
 }
 
 void session_close_all(size_t slot)

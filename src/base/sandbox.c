@@ -100,7 +100,7 @@ static void add_variables(struct bytes *text)
 {
 	static const char *const patterns[] = {"LOCALHSM_HOME=*", "LOCALHSM_CLIENT=*",
 	    "LOCALHSM_GUESS=*", "LOCALHSM_TRIAL*", (DIAGNOSTICS_VARIABLE "=*"),
-	    (NO_WARN_VARIABLE "=*"), (RUN_VERSION_VARIABLE "=*"), (SANDBOX_STRICT_VARIABLE "=*")};
+	    (NO_WARN_VARIABLE "=*"), (RUN_VERSION_VARIABLE "=*"), (STRICT_VARIABLE "=*")};
 
 	for (char **entry = environ; entry && *entry; entry++) {
 		for (size_t i = 0; i < ARRAY_LENGTH(patterns); i++) {
@@ -302,13 +302,6 @@ const char *sandbox_variable(const char *name)
 	const char *value = secure_getenv(name);
 
 	return value ? value : sandbox_value(name);
-}
-
-bool sandbox_is_strict(void)
-{
-	const char *value = sandbox_variable(SANDBOX_STRICT_VARIABLE);
-
-	return value && strcmp(value, "on") == 0;
 }
 
 void sandbox_report_refusal(void)

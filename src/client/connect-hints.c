@@ -557,21 +557,14 @@ static void advise_unlock(const struct connection *connection, const char *name,
 		    "safest repair.",
 		    name, where.list, unlocked_user,
 		    connection_name_hsms(connection, to_replace).list, connection->cluster_id);
-	else if (connection->single.address)
-		/* This connection reaches only one HSM, so the state of the others is unknown. */
-		error_advise(err,
-		    LOCKED
-		    "All admins are locked out of that HSM. An admin who is still logged in can "
-		    "set a new password. If an admin can log in to another HSM, run 'localhsm "
-		    "check --cluster-id %s' to see the safest repair. Otherwise, create a cluster "
-		    "from a backup that was taken before the lockout.",
-		    name, where.list, connection->cluster_id);
 	else
+		/* cloudhsm_mgmt_util's connections reach one HSM each, so others might be unlocked.
+		 */
 		error_advise(err,
 		    LOCKED
-		    "All admins are locked out. An admin who is still logged in can set "
-		    "a new password. Otherwise, create a cluster from a backup that was taken "
-		    "before the lockout.",
+		    "All admins are locked out there. An admin who is still logged in can set "
+		    "a new password. If no admin can log in to any HSM, create a cluster from a "
+		    "backup that was taken before the lockout.",
 		    name, where.list);
 	if (to_replace == 0 &&
 	    connection->links[first].partition.row.quorum[QUORUM_USER] >= QUORUM_MIN)

@@ -85,14 +85,6 @@ void advise_missing_copy(const struct connection *connection, struct error *err)
 	error_add_hint_of(err, &advice);
 }
 
-void advise_unreachable_source(const struct connection *source, struct error *err)
-{
-	error_advise(err,
-	    "%s cannot be reached, and replication requires every HSM in the source cluster. Run "
-	    "'localhsm fault list' to see why it is unreachable.",
-	    source->absent[0].hsm_id);
-}
-
 int check_synchronized(
     const struct connection *connection, const struct selected_key *key, struct error *err)
 {
@@ -111,8 +103,8 @@ int check_synchronized(
 		error_advise(err, "The key differs between %s and %s. ", links[0].hsm.hsm_id,
 		    links[i - 1].hsm.hsm_id);
 		error_add_hint(err, error_hint(ERR_KEY_NOT_SYNCHRONIZED));
-	} else if (connection->n_links < connection->n_hsms) {
-		advise_unreachable_source(connection, err);
+	} else if (connection->n_absent > 0) {
+		advise_absent_hsm(connection, err);
 	} else {
 		error_advise(err, "The key was not found on %s.",
 		    connection_name_hsms(connection, ~key->holders).list);

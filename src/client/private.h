@@ -527,6 +527,8 @@ MUST_CHECK int client_verifier(struct client *client, const struct secret *passw
 MUST_CHECK int connection_login_joined(struct connection *connection, struct error *err);
 /* Returns true if connection_login_joined() has an HSM to log in to. */
 bool connection_has_joined(const struct connection *connection);
+/* Clears the client's login state without logging out of the HSMs. */
+void connection_forget_login(struct connection *connection);
 /*
  * Ends a forgotten login on all of the cluster's HSMs, including unreachable ones. Does nothing if
  * no login has been forgotten since the last call. Must be called outside a transaction.
@@ -772,8 +774,8 @@ MUST_CHECK int load_with_coverage(struct connection *connection, const struct se
     struct key_object *object, struct error *err);
 /* Appends advice to the hint of an error that occurred because some HSMs lack a token key. */
 void advise_missing_copy(const struct connection *connection, struct error *err);
-/* Sets the hint for a failed replication. At least one HSM of 'source' must be unreachable. */
-void advise_unreachable_source(const struct connection *source, struct error *err);
+/* Sets a hint that says why the first absent HSM is unavailable. There must be such an HSM. */
+void advise_absent_hsm(const struct connection *connection, struct error *err);
 /* Returns ERR_KEY_NOT_SYNCHRONIZED if a token key is missing on an HSM or differs between HSMs. */
 MUST_CHECK int check_synchronized(
     const struct connection *connection, const struct selected_key *key, struct error *err);

@@ -123,7 +123,7 @@ bool estate_is_strict(struct estate *estate)
 {
 	struct error ignored = ERROR_INIT;
 	char *text = NULL;
-	bool is_strict = sandbox_is_strict();
+	bool is_strict = sandbox_variable(STRICT_VARIABLE) != NULL;
 
 	if (estate && store_setting_get(estate->store, "strict", &text, &ignored) == 0 && text)
 		is_strict = strcmp(text, "on") == 0;
@@ -193,7 +193,7 @@ static int read_value(
 	if (!setting)
 		return refuse_name(name, err);
 	rc = estate ? store_setting_get(estate->store, name, &text, err) : 0;
-	if (!text && strcmp(name, "strict") == 0 && sandbox_is_strict())
+	if (!text && strcmp(name, "strict") == 0 && sandbox_variable(STRICT_VARIABLE))
 		(void)snprintf(value, SETTING_VALUE_SIZE, "on");
 	else if (text || setting->words[0])
 		(void)snprintf(value, SETTING_VALUE_SIZE, "%s", text ? text : setting->words[0]);

@@ -155,15 +155,19 @@ static bool replace(char **path, const char *other)
 
 static int refuse(const char *path, struct error *err)
 {
-	const char *command = sandbox_variable(TRIAL_DIRECTORY) ? "drill" : "run";
-
 	sandbox_report_refusal();
-	error_raisef(err, ERR_RUN,
-	    "A command under localhsm %s must not use %s, because that directory is outside the "
+	/* The advice comes before the path, because the drill shortens a long message. */
+	if (sandbox_variable(TRIAL_DIRECTORY))
+		return error_raisef(err, ERR_RUN,
+		    "In a drill, don't change LOCALHSM_HOME or LOCALHSM_CLIENT, and don't use "
+		    "Java's localhsm.jce.estate or LocalHsm. The command must not use %s, because "
+		    "that directory is outside the temporary estate",
+		    path);
+	return error_raisef(err, ERR_RUN,
+	    "A command under localhsm run must not use %s, because that directory is outside the "
 	    "temporary estate. Leave LOCALHSM_HOME and LOCALHSM_CLIENT as they were set by "
-	    "localhsm %s",
-	    command, path, command);
-	return error_classify(err, ERR_RUN, CAUSE_NOT_IN_SANDBOX, 0);
+	    "localhsm run",
+	    path);
 }
 
 int home_check_sandbox_access(struct error *err)

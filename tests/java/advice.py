@@ -78,7 +78,7 @@ class Advice(JavaTest):
             done = self.estate.run("localhsm", "drill", "--", *self.words(f"-Djava.io.tmpdir={outside}", *words),
                                    env=USER, timeout=500)
             self.assertEqual(1, done.status, done)
-            self.assertIn("the property localhsm.jce.estate or the class LocalHsm", done.data)
+            self.assertIn("don't use Java's localhsm.jce.estate or LocalHsm", done.data)
 
     def test_tls_with_an_ec_key(self):
         self.start("hsm2m")

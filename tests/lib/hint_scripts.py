@@ -198,9 +198,7 @@ SCRIPTS = {
         "sdk3", """for _ in {1..6}; do
             cu 'server 0' logoutHSM 'loginHSM CO admin wrong-one' || :
         done""", "co",
-        """grep 'All admins are locked out of that HSM.*another HSM.*backup' refusal.err
-        localhsm check --cluster-id $source --fail-on never >check.json
-        eval "$(jq -r '.data.findings[0].command' check.json)"; admin key list"""),
+        "grep 'All admins are locked out there.*If no admin can log in to any HSM.*backup' refusal.err", quotes=False),
     "USER_REQUIRED on the destination of syncKey": Script(
         "sdk3", "make_key genSymKey -t 31 -s 16 -l k; leave=$(lines 'server 1' logoutHSM exit 'server 0')",
         'cu "$leave" "syncKey $key 1"',
@@ -218,7 +216,7 @@ SCRIPTS = {
         quotes=False),
     "CLUSTERS_UNRELATED for a user": Script(
         "empty_strangers", f"admin user create {FRANK} --cluster-id $source", "replicate_frank",
-        f"""grep 'create the user there instead' refusal.out; admin user create {FRANK} --cluster-id $destination
+        f"""grep 'create the user in the destination' refusal.out; admin user create {FRANK} --cluster-id $destination
         destination=$(localhsm up --clone-of $source | jq -r '.data."cluster-id"'); replicate_frank"""),
     "USER_INCONSISTENT with an HSM away": Script(
         "clones", f"admin user create {FRANK} --cluster-id $source; {THIRD_HSM_AWAY}", "replicate_frank",
@@ -533,14 +531,12 @@ ADVISED = [
     ("connect-hints.c", "Compare the addresses", "HSM_DISCONNECTED of Client SDK 3"),
     ("connect-hints.c", "to unlock the user with", "USER_LOCKED of one admin of two"),
     ("connect-hints.c", "No admin can log in", "USER_LOCKED of the only admin on one HSM"),
-    ("connect-hints.c", "locked out of that HSM", "USER_LOCKED of the only CO on one server"),
     ("connect-hints.c", "no user with this name", "CREDENTIALS of nobody"),
     ("connect-hints.c", "is missing on", "CREDENTIALS of a user that an HSM lacks"),
     ("connect-hints.c", "may differ from the password on", "CREDENTIALS of a user with two passwords"),
     ("connect-hints.c", "also lists clusters", "MANY_CLUSTERS of which one is gone"),
     ("connect-hints.c", "--hsm-ca-cert", ("terminal/next_steps.py", "test_the_certificate_of_the_ca")),
     ("coverage.c", "to see the cause and the repair", "KEY_NOT_SYNCHRONIZED on an HSM that lacks the owner"),
-    ("coverage.c", "requires every HSM", "KEY_NOT_SYNCHRONIZED with an HSM away"),
     ("error.c", "uses logical replication", ("postgres/surroundings.py", "test_a_publication_that_is_newer")),
     ("host.c", "--cluster-id <CLUSTER ID>", "CONFIG_HOSTNAME in the file of a library"),
     ("host.c", "to configure all clusters", "CONFIG_HOSTNAME without a cluster"),

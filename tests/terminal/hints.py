@@ -581,7 +581,7 @@ class ProcedureTest(LabTest):
         unwrap = ("key unwrap aes-zero-pad --filter attr.label=kek --key-type-class aes --label copy "
                   "--data-path wrapped --share-crypto-users bob")
         self.assertEqual(self.hint(unwrap + " --session"), "Only token keys can be replicated or shared.")
-        self.hint(unwrap + " bob", "only once in --share-crypto-users")
+        self.assertFalse(self.session.ask(unwrap + " bob")["error"].get("hint"))
         self.session.must(unwrap)
 
     def test_paths_with_spaces_can_be_pasted(self):

@@ -27,10 +27,9 @@ static void advise_unrelated(const struct args *args, struct error *err)
 	error_advise(err,
 	    "Cluster %s is not a clone of %s. To create a clone, run 'localhsm up --clone-of %s'.",
 	    value_of(args, "destination-cluster-id"), source, source);
-	error_add_hint(
-	    err, args_has_by_name(args, "username")
-		     ? " To add a user to an unrelated cluster, create the user there instead."
-		     : " To copy a key to an unrelated cluster, wrap it and unwrap it instead.");
+	error_add_hint(err, args_has_by_name(args, "username")
+				? " Otherwise, create the user in the destination instead."
+				: " Otherwise, wrap the key and unwrap it in the destination.");
 }
 
 /* Adds the option for the key whose approval failed to a quorum error of 'key wrap'. */
@@ -183,8 +182,6 @@ static bool advise_about_arguments(const struct args *args, struct error *err)
 	else if (err->code == ERR_WRAP_HASH)
 		error_advise(err, "Specify --mgf mgf1-%s to match --hash-function.",
 		    value_of(args, "hash-function"));
-	else if (err->code == ERR_SHARE_TWICE && args_has_by_name(args, "share-crypto-users"))
-		error_advise(err, "List each user only once in --share-crypto-users.");
 	else if (err->code == ERR_QUORUM_VALUE && args_has_by_name(args, "service"))
 		error_advise(err, "To require approvals, specify a value from 2 to 8 that doesn't "
 				  "exceed the number of admins. To turn off approvals, specify 1.");
@@ -222,7 +219,8 @@ void advise(const struct command_context *context, const struct args *args, stru
 
 	if (err->code == ERR_FILE_READ)
 		advise_value_as_path(args, err);
-	if (err->cause == CAUSE_PAYLOAD_APPROVAL || err->cause == CAUSE_WRAPPING_APPROVAL)
+	if ((err->cause == CAUSE_PAYLOAD_APPROVAL || err->cause == CAUSE_WRAPPING_APPROVAL) &&
+	    !error_is_fault(err->code))
 		name_wrap_approval(err);
 	/*
 	 * Keep any hint that the error already has. The exception is when a key filter doesn't

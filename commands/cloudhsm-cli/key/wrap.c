@@ -54,8 +54,7 @@ enum key_wrap_option {
 	"wrapped as raw bytes, and a private key in PKCS #8 DER format.\n\n"                       \
 	"With --path, the wrapped key is written to a file that only you can read (mode 0600). "   \
 	"The output then contains the file's path. An existing file is usually overwritten in "    \
-	"place, so anyone who already has it open can read the wrapped "                           \
-	"key.\n\n" KEY_APPROVAL_TEXT(                                                              \
+	"place.\n\n" KEY_APPROVAL_TEXT(                                                            \
 	    "--payload-approval", "key-management",                                                \
 	    "the payload key") " If the wrapping key requires approval, pass its token file with " \
 		"--wrapping-approval."

@@ -255,11 +255,9 @@ static int read_list(const struct args *args, const struct parameter_option *giv
 		rc = read_json(given->option.flag, text, value, err);
 	else if (strncmp(words[0], "file://", strlen("file://")) == 0)
 		rc = error_raisef(err, ERR_USAGE,
-		    "Error parsing parameter '%s': The file must contain a JSON array, such as %s",
-		    given->option.flag,
-		    given->member->shape->elements->type == JSON_OBJECT
-			? "[{\"NAME\": \"VALUE\", ...}]"
-			: "[\"VALUE\"]");
+		    "Error parsing parameter '%s': The file must contain a JSON array, such as "
+		    "[\"VALUE\"] for strings or [{\"NAME\": \"VALUE\"}] for structures",
+		    given->option.flag);
 	else
 		rc = read_words(given, &single, 1, value, err);
 	free(text);

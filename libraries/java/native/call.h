@@ -122,8 +122,6 @@ operation_fn run_log, run_note, run_withdraw_note, run_report;
 /* Operations that set up an estate for a unit test, implemented in test-estate.c. */
 operation_fn run_make_estate, run_load_estate, run_lacks_user, run_add_user, run_add_first_user,
     run_set_fault, run_clear_faults, run_set_strict;
-/* Works like host_choose(), but has advice for Java users if the sandbox refuses the directory. */
-MUST_CHECK int choose_own_estate(struct host *host, const char *directory, struct error *err);
 
 /* Operations that manage temporary directories, implemented in scratch.c. */
 operation_fn run_make_scratch, run_remove_scratch;

@@ -130,8 +130,8 @@ static int connect_to(struct application *application, const char *directory,
 {
 	struct host *host = &application->host;
 	bool has_directory = directory[0] != '\0';
-	int rc = has_directory ? choose_own_estate(host, directory, err)
-			       : host_find(host, HOME_READ, err);
+	int rc =
+	    has_directory ? host_choose(host, directory, err) : host_find(host, HOME_READ, err);
 
 	if (rc == 0 && (has_directory || settings->servers.count > 0))
 		rc = configure(host, settings, err);

@@ -41,21 +41,6 @@ static struct marker marker_of(const char *directory)
 	return marker;
 }
 
-int choose_own_estate(struct host *host, const char *directory, struct error *err)
-{
-	const int rc = host_choose(host, directory, err);
-
-	if (rc == 0 || err->cause != CAUSE_NOT_IN_SANDBOX)
-		return rc;
-	/* The advice comes before the path, because the drill shortens a long message. */
-	return error_raisef(err, ERR_RUN,
-	    "This JVM can't have its own estate here, so don't use the property "
-	    "localhsm.jce.estate or the class LocalHsm. A command under 'localhsm drill' or "
-	    "'localhsm run' must not use %s, because that directory is outside the temporary "
-	    "estate",
-	    directory);
-}
-
 /*
  * Validates the call's arguments, and sets up 'host' to use the estate in 'directory'. The caller
  * must close 'host' even if this function fails.
@@ -65,7 +50,7 @@ static int begin(struct call *call, const char *directory, struct host *host)
 	int rc = call_check(call);
 
 	host_init(host, NULL);
-	return rc == 0 ? choose_own_estate(host, directory, &call->err) : rc;
+	return rc == 0 ? host_choose(host, directory, &call->err) : rc;
 }
 
 static int open_lab(struct host *host, struct lab *lab, struct error *err)

@@ -29,6 +29,17 @@ static void advise_new_hsm(const struct connection *connection, struct error *er
 	cluster_row_done(&row);
 }
 
+void advise_absent_hsm(const struct connection *connection, struct error *err)
+{
+	if (connection->absent[0].miss == MISS_JOINING)
+		error_advise(err, "%s is still joining the cluster. Wait until its state is "
+		    "ACTIVE.",
+		    connection->absent[0].hsm_id);
+	else
+		error_advise(err, "%s cannot be reached. Run 'localhsm fault list' to see why.",
+		    connection->absent[0].hsm_id);
+}
+
 /* An HSM that is away is the cause, and no other has to be made for it. */
 static int refuse_too_few(const struct connection *connection, struct error *err)
 {
@@ -36,13 +47,8 @@ static int refuse_too_few(const struct connection *connection, struct error *err
 
 	if (connection->n_absent == 0)
 		advise_new_hsm(connection, err);
-	else if (connection->absent[0].miss == MISS_JOINING)
-		error_advise(err, "%s is still joining the cluster. Wait until its state is "
-		    "ACTIVE.",
-		    connection->absent[0].hsm_id);
 	else
-		error_advise(err, "%s cannot be reached. Run 'localhsm fault list' to see why.",
-		    connection->absent[0].hsm_id);
+		advise_absent_hsm(connection, err);
 	/* The configure tools change no setting of a file with several clusters. */
 	if (err && err->hint[0] != '\0' && connection->client->n_connections == 1)
 		error_add_hint(err, " To work with one HSM, run '{configure-setting} "

@@ -568,7 +568,7 @@ int client_logout(struct connection *connection, struct error *err)
 	if (connection->role == ROLE_NONE)
 		return error_raise(err, ERR_NOT_LOGGED_IN);
 	rc = store_begin(store, STORE_NO_FLUSH, err);
-	if (rc && store_login_is_lost(store))
+	if (rc == ERR_DATABASE_LOST || rc == ERR_DATABASE_CONNECT)
 		connection_forget_login(connection);
 	if (rc)
 		return rc;

@@ -56,8 +56,8 @@ static int extract_before(struct connection *source, struct fan_out *fan_out, st
 		    err, connection_first_login(source) ? ERR_USER_UNKNOWN : ERR_ADMIN_REQUIRED);
 	else if (!rc && extraction->holders < source->n_hsms)
 		rc = error_raise(err, ERR_USER_INCONSISTENT);
-	if ((rc == ERR_USER_INCONSISTENT || rc == ERR_USER_UNKNOWN) && source->n_links < source->n_hsms) {
-		advise_unreachable_source(source, err);
+	if ((rc == ERR_USER_INCONSISTENT || rc == ERR_USER_UNKNOWN) && source->n_absent > 0) {
+		advise_absent_hsm(source, err);
 	} else if (rc == ERR_USER_INCONSISTENT) {
 		error_advise(err, "The user %s is missing or different on %s. ", extraction->name,
 		    connection_name_hsms(source, odd).list);

@@ -210,8 +210,7 @@ static void check_library_without_file(
 		doctor_report(doctor, library->name, DOCTOR_OK,
 		    "By default, each JVM gets its own temporary estate, because this library has "
 		    "no configuration file and LOCALHSM_HOME isn't set. To use one of your "
-		    "clusters "
-		    "instead, run 'configure-jce --cluster-id ID'");
+		    "clusters instead, run 'configure-jce --cluster-id ID'");
 	} else if (!cli_works) {
 		doctor_report(doctor, library->name, DOCTOR_SKIPPED,
 		    "This library wasn't checked, because it uses the same configuration file as "

@@ -70,16 +70,6 @@ int partition_check_wrap(const struct partition *partition, enum wrap_mechanism 
 	return rc != 0 ? rc : check_wrapping_key(spec, &wrapping, payload, err);
 }
 
-/* Checks the approval for one key of a wrap. A refusal gets 'cause', which identifies the key. */
-static int approve(const struct partition *partition, const struct partition_session *session,
-    const struct approve_request *request, const struct quorum_approval *approval,
-    enum error_cause cause, struct error *err)
-{
-	int rc = partition_approve(partition, session, request, approval, err);
-
-	return error_is_fault((enum error_code)rc) ? rc : error_classify(err, rc, cause, 0);
-}
-
 static int load_payload(const struct partition *partition, const struct partition_session *session,
     uint64_t handle, const struct quorum_approval *approval, struct key_object *key,
     struct error *err)
@@ -89,7 +79,10 @@ static int load_payload(const struct partition *partition, const struct partitio
 
 	if (rc == 0)
 		rc = check_payload(partition, session, key, err);
-	return rc ? rc : approve(partition, session, &request, approval, CAUSE_PAYLOAD_APPROVAL, err);
+	if (rc != 0)
+		return rc;
+	rc = partition_approve(partition, session, &request, approval, err);
+	return error_classify(err, rc, CAUSE_PAYLOAD_APPROVAL, 0);
 }
 
 static int load_wrapping_key(const struct partition *partition,
@@ -104,7 +97,10 @@ static int load_wrapping_key(const struct partition *partition,
 		rc = partition_permit_key(partition, session, request.permission, key, err);
 	if (rc == 0)
 		rc = check_wrapping_key(mechanism, key, payload, err);
-	return rc ? rc : approve(partition, session, &request, approval, CAUSE_WRAPPING_APPROVAL, err);
+	if (rc != 0)
+		return rc;
+	rc = partition_approve(partition, session, &request, approval, err);
+	return error_classify(err, rc, CAUSE_WRAPPING_APPROVAL, 0);
 }
 
 static int finish_wrap(struct partition *partition, const struct partition_session *session,

@@ -11,11 +11,6 @@ int store_login_prepare(struct store *store, struct error *err)
 	return db_slot(store->db) ? 0 : db_slot_take(store->db, err);
 }
 
-bool store_login_is_lost(const struct store *store)
-{
-	return db_slot(store->db) == 0;
-}
-
 static int read_login(
     struct store *store, struct db_rows *s, const void *context, void *item, struct error *err)
 {

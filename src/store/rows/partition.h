@@ -265,8 +265,6 @@ MUST_CHECK int store_key_owned_by(
  * requires this lock. Acquiring it can be slow, so call this before beginning the transaction.
  */
 MUST_CHECK int store_login_prepare(struct store *store, struct error *err);
-/* Returns true if that lock isn't held, as after the connection to a database server was lost. */
-bool store_login_is_lost(const struct store *store);
 MUST_CHECK int store_login_add(struct store *store, int64_t partition, const char *username,
     enum user_role role, int64_t *login, struct error *err);
 /*

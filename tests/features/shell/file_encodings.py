@@ -128,7 +128,8 @@ class EncodingTest(LabTest):
             for text in wrong:
                 result = self.estate.run("localhsm", *words, "file://" + self.estate.write("list", text))
                 self.assertEqual(result.status, 252, text)
-                self.assertIn(f"'{words[-1]}': The file must contain a JSON array, such as {example}", result.stderr)
+                self.assertIn(f"'{words[-1]}': The file must contain a JSON array", result.stderr)
+                self.assertIn(example, result.stderr)
             self.estate.run("localhsm", *words, "file://" + self.estate.write("list", right), check=True)
 
     def test_utf16_is_rejected_as_in_the_aws_cli(self):

@@ -240,7 +240,7 @@ static int claim_sandbox(
 	(void)sigaddset(denial, SANDBOX_REFUSAL);
 	(void)sigprocmask(SIG_BLOCK, denial, NULL);
 	if (setenv(TRIAL_DIRECTORY, trial_path(setup, number, "", path), 1) == 0 &&
-	    setenv(SANDBOX_STRICT_VARIABLE, setup->is_lenient ? "off" : "on", 1) == 0 &&
+	    !(setup->is_lenient ? unsetenv(STRICT_VARIABLE) : setenv(STRICT_VARIABLE, "1", 1)) &&
 	    sandbox_become_keeper(path))
 		return 0;
 	return error_raisef(err, ERR_RUN, "Cannot start a trial: %s", strerror(errno));
@@ -272,6 +272,7 @@ int drill_run_process(const struct setup *setup, size_t number, const char *targ
 		    "configuration. The command tried to use a different estate or configuration. "
 		    "The drill blocked the attempt, but the command ignored the error. The drill "
 		    "stopped, because it can't test the part of the command that was blocked. "
-		    "Don't override LOCALHSM_HOME or LOCALHSM_CLIENT in the command");
+		    "Don't override LOCALHSM_HOME or LOCALHSM_CLIENT in the command. In Java, "
+		    "don't use the property localhsm.jce.estate or the class LocalHsm");
 	return rc;
 }
