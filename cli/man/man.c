@@ -96,8 +96,7 @@ static void append_exit_status(const struct statuses *statuses, struct bytes *ou
 		: "Success.",
 	    out);
 	append_status("1",
-	    statuses->plain ? "Failure. The reason is in localhsm's output or on standard "
-		"error."
+	    statuses->plain ? "Failure. The reason is on standard output or standard error."
 			    : "The command couldn't start, or couldn't write its output.",
 	    out);
 	if (statuses->plain)

@@ -259,8 +259,6 @@ void app_describe_reader(
 		reader->situation |= HINT_SESSION;
 	if (connection && connection_role(connection) != ROLE_NONE)
 		reader->situation |= HINT_LOGGED_IN;
-	if (connection && connection_role(connection) == ROLE_CRYPTO_USER)
-		reader->situation |= HINT_CRYPTO_USER;
 	if (app->host.config && config_cluster_count(app->host.config) > 1)
 		reader->situation |= HINT_SEVERAL_CLUSTERS;
 }

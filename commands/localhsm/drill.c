@@ -747,8 +747,7 @@ static void write_details(struct bytes *text)
 	    "--only. Unless the command succeeds with the baseline's result, the reason is "
 	    "'missing-wait', which is as severe as 'silent'. The trial has the baseline's time "
 	    "limit. If it times out, the report says that the waits weren't tested. A command that "
-	    "resets the estate with 'localhsm snapshot load --replace' or 'localhsm destroy' loses "
-	    "the drill's lag, even in the trial 'waits'.",
+	    "destroys the estate or loads a snapshot loses the drill's lag, even in this trial.",
 
 	    "The trial 'waits' also fails if the command deletes an active HSM while its own new "
 	    "HSM in that cluster is still being created, and fewer than two active HSMs remain. In "

@@ -17,13 +17,12 @@ struct error;
 enum hint_situation {
 	HINT_SESSION = 1U << 0, /* the user is in an interactive cloudhsm-cli session */
 	HINT_LOGGED_IN = 1U << 1,
-	HINT_CRYPTO_USER = 1U << 2,
 	/*
 	 * The command replicates from one cluster to another, and the user isn't logged in to the
 	 * destination cluster with the required role.
 	 */
-	HINT_DESTINATION = 1U << 3,
-	HINT_SEVERAL_CLUSTERS = 1U << 4, /* the configuration file lists several clusters */
+	HINT_DESTINATION = 1U << 2,
+	HINT_SEVERAL_CLUSTERS = 1U << 3, /* the configuration file lists several clusters */
 };
 
 struct hint_reader {

@@ -564,8 +564,9 @@ static void advise_unlock(const struct connection *connection, const char *name,
 		    LOCKED
 		    "All admins are locked out there. An admin who is still logged in can set "
 		    "a new password. If no admin can log in to any HSM, create a cluster from a "
-		    "backup that was taken before the lockout.",
-		    name, where.list);
+		    "backup that was taken before the lockout. Otherwise, run 'localhsm check "
+		    "--cluster-id %s' to see the safest repair.",
+		    name, where.list, connection->cluster_id);
 	if (to_replace == 0 &&
 	    connection->links[first].partition.row.quorum[QUORUM_USER] >= QUORUM_MIN)
 		error_add_hint(err,

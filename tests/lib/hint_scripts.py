@@ -194,11 +194,15 @@ SCRIPTS = {
     "LOGIN_UNKNOWN with a carriage return": Script(
         "sdk3", "", r"key_mgmt_util singlecmd loginHSM -u CU -s $'alice\r' -p $P findKey",
         "grep 'username ends with a carriage return' refusal.err", quotes=False),
+    "LOGIN_UNKNOWN with a carriage return in the password": Script(
+        "sdk3", "", r"key_mgmt_util singlecmd loginHSM -u CU -s nobody -p $P$'\r' findKey",
+        "grep \"Run 'listUsers'\" refusal.err; kmu listUsers"),
     "USER_LOCKED of the only CO on one server": Script(
         "sdk3", """for _ in {1..6}; do
             cu 'server 0' logoutHSM 'loginHSM CO admin wrong-one' || :
         done""", "co",
-        "grep 'All admins are locked out there.*If no admin can log in to any HSM.*backup' refusal.err", quotes=False),
+        """localhsm check --cluster-id $source --fail-on never >check.json
+        eval "$(jq -r '.data.findings[0].command' check.json)"; admin key list"""),
     "USER_REQUIRED on the destination of syncKey": Script(
         "sdk3", "make_key genSymKey -t 31 -s 16 -l k; leave=$(lines 'server 1' logoutHSM exit 'server 0')",
         'cu "$leave" "syncKey $key 1"',
@@ -221,6 +225,9 @@ SCRIPTS = {
     "USER_INCONSISTENT with an HSM away": Script(
         "clones", f"admin user create {FRANK} --cluster-id $source; {THIRD_HSM_AWAY}", "replicate_frank",
         f"{SHOW_AWAY}; replicate_frank"),
+    "USER_UNKNOWN with an HSM away": Script(
+        "clones", THIRD_HSM_AWAY, "replicate_frank",
+        f"grep 'also check the name and role' refusal.out; {SHOW_AWAY}"),
     "KEY_NOT_SYNCHRONIZED with an HSM away": Script(
         "clones", THIRD_HSM_AWAY, "replicate_key", f"{SHOW_AWAY}; replicate_key"),
     "USER_ID_TAKEN": Script(
@@ -401,12 +408,15 @@ SCRIPTS = {
         eval "$(jq -r '.data.findings[0].command' check.json)"; admin key list"""),
     "USER_LOCKED of the only admin everywhere": Script(
         "hsm2m", 'for _ in {1..12}; do session "${ADMIN/$P/wrong-one}" || :; done', "admin key list",
-        "grep 'All admins are locked out.*still logged in.*backup' refusal.out", quotes=False),
+        """grep 'All admins are locked out.*still logged in.*backup' refusal.out
+        localhsm check --cluster-id $source --fail-on never | grep -i backup"""),
     "USER_UNKNOWN as a sharee": Script(
         "hsm2m", "", AES + " --share-crypto-users bob bbo", "grep 'no user bbo' refusal.out; cloudhsm-cli user list"),
     "USER_UNKNOWN in another role": Script(
         "hsm2m", "", AES + " --share-crypto-users admin",
-        "grep 'admin has the role admin, not crypto-user' refusal.out", quotes=False),
+        "grep 'admin has the role admin, not crypto-user' refusal.out; cloudhsm-cli user list"),
+    "USER_UNKNOWN of another type in Client SDK 3": Script(
+        "sdk3", "", "co 'deleteUser CO alice'", "grep \"Run 'listUsers'\" refusal.err; co listUsers"),
     "KEY_NOT_OWNER of a sharee": Script(
         "hsm2m", AES + " --share-crypto-users bob", 'session "${ALICE/alice/bob}" "key delete --filter attr.label=k"',
         f"grep 'its owner, alice' refusal.out; {DELETE}", quotes=False),
@@ -531,6 +541,7 @@ ADVISED = [
     ("connect-hints.c", "Compare the addresses", "HSM_DISCONNECTED of Client SDK 3"),
     ("connect-hints.c", "to unlock the user with", "USER_LOCKED of one admin of two"),
     ("connect-hints.c", "No admin can log in", "USER_LOCKED of the only admin on one HSM"),
+    ("connect-hints.c", "All admins are locked out there", "USER_LOCKED of the only CO on one server"),
     ("connect-hints.c", "no user with this name", "CREDENTIALS of nobody"),
     ("connect-hints.c", "is missing on", "CREDENTIALS of a user that an HSM lacks"),
     ("connect-hints.c", "may differ from the password on", "CREDENTIALS of a user with two passwords"),
@@ -548,6 +559,7 @@ ADVISED = [
     ("replicate.c", "doesn't have this user", "USER_REPLICATE_FAILED toward hsm1.medium"),
     ("replicate.c", "has no --approval option", ("terminal/hints.py", "def test_missing_user_is_created_with")),
     ("request.c", "an injected fault", ("features/cluster/repairs.py", "has an injected fault")),
+    ("user.c", "has the role", "USER_UNKNOWN in another role"),
     ("user.c", "There is no user", "USER_UNKNOWN as a sharee"),
     ("select.c", "Add an HSM with", "KEY_AVAILABILITY in another region"),
     ("select.c", "To work with one HSM", "KEY_AVAILABILITY with an HSM away"),

@@ -16,8 +16,8 @@
  * Chooses the error for a failed login. Unlike cloudhsm-cli, the Client SDK 3 tools report
  * different errors for an unknown user and a wrong password.
  */
-static int refuse_login(struct connection *connection, const char *name, enum user_role role,
-    const struct secret *password, struct error *err)
+static int refuse_login(
+    struct connection *connection, const char *name, enum user_role role, struct error *err)
 {
 	struct error ignored = ERROR_INIT;
 	struct hsm_user user;
@@ -25,7 +25,7 @@ static int refuse_login(struct connection *connection, const char *name, enum us
 
 	if (rc == ERR_USER_UNKNOWN || (rc == 0 && user.role != role)) {
 		error_raise(err, ERR_LOGIN_UNKNOWN);
-		stray_advise_login(name, password, err);
+		stray_advise_login(name, &(struct secret)SECRET_INIT, err);
 	}
 	return (int)err->code;
 }
@@ -36,7 +36,7 @@ int hsm_login(struct connection *connection, const char *name, enum user_role ro
 	int rc = connection_login(
 	    connection, name, role, password, authdata ? &authdata->proofs : NULL, err);
 
-	return rc == ERR_CREDENTIALS ? refuse_login(connection, name, role, password, err) : rc;
+	return rc == ERR_CREDENTIALS ? refuse_login(connection, name, role, err) : rc;
 }
 
 struct hsm_account {

@@ -58,6 +58,8 @@ static int extract_before(struct connection *source, struct fan_out *fan_out, st
 		rc = error_raise(err, ERR_USER_INCONSISTENT);
 	if ((rc == ERR_USER_INCONSISTENT || rc == ERR_USER_UNKNOWN) && source->n_absent > 0) {
 		advise_absent_hsm(source, err);
+		if (rc == ERR_USER_UNKNOWN)
+			error_add_hint(err, " The user isn't on any other HSM, so also check the name and role.");
 	} else if (rc == ERR_USER_INCONSISTENT) {
 		error_advise(err, "The user %s is missing or different on %s. ", extraction->name,
 		    connection_name_hsms(source, odd).list);

@@ -78,7 +78,8 @@ static int explain_status(struct setup *setup, const struct drill_run *run, stru
 		    " The drill uses strict mode, in which localhsm rejects requests that AWS "
 		    "is likely to reject. The command succeeds when strict mode is off, so it "
 		    "probably sends such a request. To reproduce the failure, run 'localhsm "
-		    "set strict on', and then run the command");
+		    "set strict on', and then run the command. If the command resets the estate, "
+		    "run it under 'localhsm run --strict' instead");
 	else if (!has_started)
 		error_append(err,
 		    " This status usually means that a program was not found or is not executable");

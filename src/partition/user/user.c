@@ -63,7 +63,8 @@ int partition_user_find(const struct partition *partition, const char *name, enu
 		return rc;
 	rc = error_raise(err, ERR_USER_UNKNOWN);
 	if (found)
-		error_advise(err, "The user %s has the role %s, not %s.", name,
+		error_advise(err, "The user %s has the role %s, not %s. Run "
+		    "'{cli}user list{cluster}' to see the users.", name,
 		    user_role_name(user->role), user_role_name(role));
 	else
 		error_advise(err, "There is no user %s. Run '{cli}user list{cluster}' to see "
