@@ -150,6 +150,11 @@ class Version0130Test(Version060Test):
     SLOW = released.Version0130Test.SLOW
 
 
+class Version0131Test(Version060Test):
+    ARCHIVE, ANSWERS = released.Version0131Test.ARCHIVE, released.Version0131Test.ANSWERS
+    SLOW = released.Version0131Test.SLOW
+
+
 class Version050Test(Dumped, lab.LabTest):
     ARCHIVE, ANSWERS = released.Version050Test.ARCHIVE, released.Version050Test.ANSWERS
     SLOW = released.Version050Test.SLOW
