@@ -416,7 +416,7 @@ SCRIPTS = {
         "hsm2m", "", AES + " --share-crypto-users admin",
         "grep 'admin has the role admin, not crypto-user' refusal.out; cloudhsm-cli user list"),
     "USER_UNKNOWN of another type in Client SDK 3": Script(
-        "sdk3", "", "co 'deleteUser CO alice'", "grep \"Run 'listUsers'\" refusal.err; co listUsers"),
+        "sdk3", "", "kmu genSymKey -t 31 -s 16 -l k -u 1", "grep \"Run 'listUsers'\" refusal.err; kmu listUsers"),
     "KEY_NOT_OWNER of a sharee": Script(
         "hsm2m", AES + " --share-crypto-users bob", 'session "${ALICE/alice/bob}" "key delete --filter attr.label=k"',
         f"grep 'its owner, alice' refusal.out; {DELETE}", quotes=False),

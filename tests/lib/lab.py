@@ -197,8 +197,9 @@ class Lab:
 class LiveSession:
     """A session that is fed line by line over pipes; a context manager that ends it."""
 
-    # A line that is no command: what stderr says of it marks where the answer before it ends.
-    MARK = "~"
+    # An invalid command, whose error message marks the end of the previous answer. Its first word is valid, because
+    # the session hides any other line that follows a missing password.
+    MARK = "key ~"
     # Seconds in which a command must have said something.
     PATIENCE = 120
     MARKED = re.compile(r"error: unrecognized subcommand '~'\n.*?try '--help'\.\n", re.S)
