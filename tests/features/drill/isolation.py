@@ -175,7 +175,7 @@ class EstateTest(IsolationCase):
         planted.write_text(f"estate={self.estate.home}\0")
 
         def is_believed(**env):
-            return "LOCALHSM_HOME and LOCALHSM_CLIENT as" in str(self.estate.run("localhsm", "status", env=env))
+            return f"must not use {self.estate.home}" in str(self.estate.run("localhsm", "status", env=env))
 
         in_trial = {"LOCALHSM_TRIAL": self.estate.dir + "/"}
         self.assertEqual((is_believed(), is_believed(**in_trial)), (False, True))
