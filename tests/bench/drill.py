@@ -65,6 +65,13 @@ def ten_changes(made, rounds):
     print(f"| {len(result.data['trials'])} trials on two processors | {whole:.1f} s | {busy:.1f} s | 60 s |")
 
 
+def count_calls(trial):
+    """Counts the KMS calls of a trial. A fault stops the first run at the call whose number is in the trial's name,
+    and the second run makes all the calls. The trial of a guess has no such number, and its runs don't stop early."""
+    number = trial["trial"].split(":")[1]
+    return int(number) + CHANGES if number.isdigit() else CHANGES * len(trial["runs"])
+
+
 def main(rounds="5"):
     with lab.Lab() as made:
         ten_changes(made, int(rounds))
@@ -74,9 +81,7 @@ def main(rounds="5"):
         for _ in range(int(rounds)):
             whole, result = timed(side.estate, "localhsm", "drill", "--all", "--jobs", "1", "--", *COMMAND)
             trials = result.data["trials"]
-            # Count the KMS calls. A trial's first run stops at the call whose number is in the trial's name, and its
-            # second run makes all the calls.
-            calls = sum(int(trial["trial"].split(":")[1]) + CHANGES for trial in trials) + 2 * CHANGES
+            calls = sum(map(count_calls, trials)) + 2 * CHANGES
             call = timed(side.estate, *COMMAND)[0] / CHANGES
             figures.append((whole / len(trials), (whole - calls * call) / len(trials)))
         bench.title(f"Drill on {KEYS:,} keys", "A trial of two runs", "The drill's own work", "Goal")
