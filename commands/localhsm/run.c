@@ -338,7 +338,7 @@ static int prepare(struct run *run, struct error *err)
 		rc = environment_put_programs_first(&run->scratch, err);
 	if (rc == 0)
 		rc = environment_set("LOCALHSM_RUN", "1", err);
-	/* A nested run passes the outer run's default on, even if the variable was unset. */
+	/* If an outer run is strict, set the variable again, in case its command unset it. */
 	if (rc == 0 && (run->contents.is_strict || sandbox_variable(STRICT_VARIABLE)))
 		rc = environment_set(STRICT_VARIABLE, "1", err);
 	if (rc == 0)

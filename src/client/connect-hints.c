@@ -558,8 +558,7 @@ static void advise_unlock(const struct connection *connection, const char *name,
 		    name, where.list, unlocked_user,
 		    connection_name_hsms(connection, to_replace).list, connection->cluster_id);
 	else
-		/* cloudhsm_mgmt_util's connections reach one HSM each, so others might be unlocked.
-		 */
+		/* In cloudhsm_mgmt_util, a connection sees only one of the cluster's HSMs. */
 		error_advise(err,
 		    LOCKED
 		    "All admins are locked out there. An admin who is still logged in can set "

@@ -224,7 +224,7 @@ static int add_if_changed(struct estate *estate, const char *name, struct change
 
 	if (rc == 0)
 		rc = read_value(NULL, name, setting.default_value, err);
-	/* List strict mode even if it is on only because 'localhsm run' changed the default. */
+	/* Under 'run --strict', the default is "on". Compare with the usual default instead. */
 	if (strcmp(name, "strict") == 0)
 		(void)snprintf(setting.default_value, SETTING_VALUE_SIZE, "off");
 	if (rc != 0 || strcmp(setting.value, setting.default_value) == 0)

@@ -32,7 +32,7 @@ static void advise_unrelated(const struct args *args, struct error *err)
 				: " Otherwise, wrap the key and unwrap it in the destination.");
 }
 
-/* Adds the option for the key whose approval failed to a quorum error of 'key wrap'. */
+/* Makes the hint of a quorum error in 'key wrap' name the approval option that is needed. */
 static void name_wrap_approval(struct error *err)
 {
 	if (err->hint[0] == '\0')

@@ -434,7 +434,7 @@ static bool advise_about_key(struct connection *connection, const struct args *a
 {
 	const struct key_requirement *required = key_requirement_of(args_path(args), key->option);
 
-	/* A key that has a requirement performs the operation, so it is never the target. */
+	/* 'required' marks a key that the command only uses, such as an unwrapping key. */
 	if (is_about_target(err->code) && !required)
 		advise_target(connection, args, key, err);
 	else if (err->code == ERR_KEY_TYPE_MISMATCH && args_has_by_name(args, "encoding"))

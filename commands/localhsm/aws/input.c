@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/secret.h"
+#include "base/text.h"
 #include "cli/args.h"
 #include "commands/localhsm/aws/file.h"
 #include "commands/localhsm/aws/python.h"
@@ -253,7 +254,7 @@ static int read_list(const struct args *args, const struct parameter_option *giv
 	single = text;
 	if (first_character(text) == '[')
 		rc = read_json(given->option.flag, text, value, err);
-	else if (strncmp(words[0], "file://", strlen("file://")) == 0)
+	else if (starts_with(words[0], "file://"))
 		rc = error_raisef(err, ERR_USAGE,
 		    "Error parsing parameter '%s': The file must contain a JSON array, such as "
 		    "[\"VALUE\"] for strings or [{\"NAME\": \"VALUE\"}] for structures",

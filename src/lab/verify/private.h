@@ -174,7 +174,7 @@ struct kms_key {
 	const char *arn; /* Must be the first field, because compare_texts() sorts by it. */
 	const char *description, *state, *spec, *usage;
 	bool expires, is_paired;
-	/* The imported key's reference, from the description or else the saved progress, or 0. */
+	/* The original's key reference, from the description or saved progress. 0 if unknown. */
 	uint64_t original;
 	/*
 	 * The KMS key's public key. 'facts.reference' is the reference of the original CloudHSM
@@ -499,7 +499,7 @@ void verify_pair_kms_keys(struct verification *verification);
 /* Compares a key in the migration plan with its copy in KMS, and stores the result in 'row'. */
 void verify_judge_kms_key(
     struct verification *verification, const struct planned_key *key, struct row *row);
-/* Adds a row for each KMS key that matches no planned key, and warns if an original is gone. */
+/* Adds a result row for each unplanned KMS key, and warns about imports of missing source keys. */
 void verify_add_extra_kms_keys(struct verification *verification);
 
 /* Records a key that was excluded or can't be migrated. */
