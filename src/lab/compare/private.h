@@ -14,6 +14,7 @@
 
 #include "base/attributes.h"
 #include "base/error.h"
+#include "lab/check.h"
 #include "lab/compare.h"
 #include "lab/inventory/inventory.h"
 #include "localhsm/quorum.h"

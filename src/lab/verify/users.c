@@ -96,8 +96,8 @@ static void compare_account(struct verification *verification, const struct plan
 		add_difference(
 		    verification, row, true, &(struct mismatch){"locked", "false", "true"});
 	if (copy->is_locked)
-		row->detail = "This user is locked out on the destination. An admin can unlock the "
-			      "user with 'user change-password'.";
+		row->detail = "This user is locked out on the destination. Run 'localhsm check' "
+			      "with the same inventory to see how to unlock the user.";
 }
 
 static bool is_required_user(const struct migration_plan *plan, const struct planned_user *user)

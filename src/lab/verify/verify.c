@@ -86,8 +86,8 @@ static int run_steps(struct verification *verification, struct error *err)
 	verify_check_keys(verification);
 	if (verification->plan.kind != DESTINATION_KMS) {
 		verify_check_users(verification);
-		verify_check_quorums(verification);
 		verify_check_mtls(verification);
+		verify_check_quorums(verification);
 	}
 	note_limits(verification);
 	verify_summarize(verification);

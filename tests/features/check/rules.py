@@ -505,7 +505,8 @@ class Rules(Case):
         self.localhsm("clock advance --by 3550d")
         self.quiet("mtls-anchor")
         self.localhsm("clock advance --by 20d")
-        self.finds("mtls-anchor", "warning", says="about to expire")
+        self.assertRegex(self.finds("mtls-anchor", "warning", says="about to expire")["message"],
+                         "Install them on every client, and restart your applications. Then deregister")
         self.localhsm("clock advance --by 81d")
         self.finds("mtls-anchor", "critical", says="no client can connect")
         self.assertEqual(self.estate.cli("user", "list").status, 1)
@@ -536,6 +537,7 @@ class Rules(Case):
         self.quiet("mtls-client-expiry")
         self.localhsm("clock advance --by 1820d")
         self.waits("mtls-client-expiry", "warning", says="The client certificate in")
+        self.finds("mtls-client-expiry", "warning", says="each library's configure tool. Then restart")
         os.remove(self.estate.path("ssl-client.pem"))
         self.assertLessEqual({"mtls-client", "mtls-client-expiry"}, unchecked(check(self.estate)))
 
@@ -594,8 +596,8 @@ class Rules(Case):
             self.do("admin", SET_QUORUM.format("user", 1))
         self.repair(self.finds("inconsistent-policy", "warning", "user", says="value to 1 on all HSMs"))
         self.do_away("mtls", SECOND_ANCHOR, ENFORCE)
-        self.finds("inconsistent-policy", "warning", "trust-anchors")
-        self.finds("inconsistent-policy", "warning", "mtls-enforcement")
+        self.finds("inconsistent-policy", "warning", "trust-anchors", says="Before you deregister a trust anchor")
+        self.finds("inconsistent-policy", "warning", "mtls-enforcement", says="If a KMS key store uses")
         self.listed("inconsistent-policy", "admin")
         self.estate.session(login("admin"), SECOND_ANCHOR, ENFORCE)
         self.quiet("inconsistent-policy")
@@ -1323,6 +1325,49 @@ class Rules(Case):
         self.assertEqual((result.status, {(each["severity"], each["subject"]) for each in missing}),
                          (0, {("advice", subject) for subject in ("bob", "keys", "backup-copies")}))
         self.assertNotRegex(result.stdout, "twin|local replica")
+
+
+class RunningApplications(Case):
+    """The advice must not stop applications without a warning, whether it is for an estate or for an inventory."""
+
+    def advice(self, rule, subject=None):
+        """Returns the messages for the simulated cluster and for its inventory."""
+        collect(self.estate, "admin")
+        reports = check(self.estate), check(self.estate, "--lists", "lists")
+        return [self.of(rule, subject, report)[0]["message"] for report in reports]
+
+    def test_applications_are_stopped_before_a_crypto_user_gets_a_password(self):
+        self.on("three")
+        for name in "alice", "officer1":
+            lock(self.estate, name)
+            for message in self.advice("locked-user", name):
+                self.assertEqual("Stop the user's applications first" in message, name == "alice", message)
+
+    def test_replacing_an_hsm_stops_the_use_of_keys(self):
+        first, _ = hsms(self.on("keys"))
+        with Away(self.estate, first):
+            lock(self.estate, "admin")
+        for message in self.advice("admins-locked"):
+            self.assertRegex(message, "before you create replacements.*can't use any keys while only one HSM is ACTIVE")
+
+    def test_missing_user_needs_the_same_password_and_might_be_an_approver(self):
+        away = hsms(self.on("three"))[2]
+        with Away(self.estate, away):
+            self.estate.session(login("admin"), create("erin"))
+        simulated, listed = self.advice("inconsistent-user", "erin")
+        self.assertIn("the same password that the account has on the other HSMs", simulated)
+        self.assertRegex(listed, "the same password that.*no quorum needs the user's approval.*'user delete'")
+
+    def test_mfa_that_was_being_turned_off_can_be_turned_off_everywhere(self):
+        turn_off = f"user change-mfa token-sign --username alice --role crypto-user --change-password {PASSWORD}"
+        away = hsms(self.on("mfa"))[1]
+        with Away(self.estate, away):
+            self.estate.session(login("admin"), f"{turn_off} --deregister")
+        _, listed = self.advice("inconsistent-user", "alice")
+        option = re.search("If the last change turned off MFA, add '(.*?)'.*Stop the user's applications", listed)[1]
+        self.do("admin", f"{turn_off} {option}")
+        self.quiet("inconsistent-user")
+        self.do("alice")
 
 
 class Scenarios(Case):

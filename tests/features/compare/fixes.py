@@ -280,6 +280,24 @@ class FixingTest(LabTest):
             self.must(self.destination, user["name"], f"key delete --filter attr.label={user['name']}")
         self.assertTrue(self.fix()["equal"])
 
+    def test_applications_are_stopped_before_a_crypto_user_is_unlocked(self):
+        for name, role in ("alice", "crypto-user"), ("officer1", "admin"):
+            self.estate.session(*[login(name, role).replace(PASSWORD, OTHER_PASSWORD)] * 12,
+                                words=["--cluster-id", self.destination])
+        self.assertEqual({each["name"]: "Stop the user's applications first" in each["explanation"]
+                          for each in self.compare()["differences"] if each["kind"] == "locked"},
+                         {"alice": True, "officer1": False})
+
+    def test_replicating_keys_has_one_warning_about_labels_and_ids(self):
+        def count_warnings():
+            page = self.estate.run("localhsm", "compare", self.source, self.destination, "--output", "text").stdout
+            return " ".join(page.split()).count("no different key with the same label or ID")
+
+        self.must(self.source, "admin", self.make("erin"))
+        self.assertEqual(count_warnings(), 0)
+        self.must(self.source, "alice", f"{GENERATE} one", f"{GENERATE} two")
+        self.assertEqual(count_warnings(), 1)
+
     def test_advice_removes_a_signing_key_or_an_mfa_key(self):
         for kind in "quorum", "mfa":
             with Registering(self.estate, self.source) as users:
@@ -360,6 +378,8 @@ class ReplacedCredentialsTest(LabTest):
                           "-out new.crt -subj /CN=new -days 3650")
         self.on_source("cluster mtls set-enforcement --level cluster")
         self.assertEqual(self.differences(), [("mtls", "enforcement", "cluster", "none")])
+        enforcement, = self.estate.lab_command("compare", self.source, self.destination).data["differences"]
+        self.assertRegex(enforcement["reason"], "KMS key store.*install a trusted.*restart.*set-enforcement")
         self.on_source("cluster mtls set-enforcement --level none")
         self.on_source("cluster mtls deregister-trust-anchor --certificate-reference 0x01")
         self.on_source("cluster mtls register-trust-anchor --path new.crt")

@@ -1083,7 +1083,7 @@ class AdviceTest(LabTest):
         found = failures()
         self.assertIn("log in as that user and delete them first", found["users"])
         delete_bob(clone)
-        self.assertIn("including your own, a certificate", found["mtls"])
+        self.assertRegex(found["mtls"], "KMS key store.*install a trusted certificate.*including your own, and restart")
         estate.shell(f"configure-cli remove-cluster --cluster-id {clone} && configure-cli add-cluster --cluster-id "
                      f"{clone} --client-cert-hsm-tls-file ssl-client.pem --client-key-hsm-tls-file ssl-client.key")
         ask(clone, lab.ADMIN, re.search("run '(.*?)'", found["mtls"])[1])

@@ -275,12 +275,12 @@ bool repair_run_as_owner(struct checker *checker, const struct key_record *key, 
 
 	if (check_is_kms_user(cluster, key->owner)) {
 		advise(checker,
-		    " No repair command is shown, because the repair requires logging in "
-		    "as the key's owner, kmsuser. Only KMS knows that user's password. "
-		    "Disconnect the key store, and set a new password for kmsuser. Log in "
-		    "as kmsuser with the new password, and change the key's attributes or "
-		    "sharing settings as needed. Then pass the new password to 'kms "
-		    "update-custom-key-store', and reconnect the key store.");
+		    " No repair command is shown, because the repair requires logging in as the "
+		    "key's owner, kmsuser. Only KMS knows that user's password. Disconnect the key "
+		    "store, and set a new password for kmsuser. Log in as kmsuser with the new "
+		    "password, and change the key's attributes or sharing settings as needed. Then "
+		    "pass the new password to 'kms update-custom-key-store', and reconnect the key "
+		    "store. The keys in the key store are unavailable during the repair.");
 		return false;
 	}
 	if (obstacle)

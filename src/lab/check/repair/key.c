@@ -168,7 +168,7 @@ static void await_copy(
 		    "an earlier, deleted account with that name. The cluster doesn't copy keys "
 		    "between accounts that might belong to different users. First set the user's "
 		    "password again, which also gives the user the keys of any such earlier "
-		    "account. " NEXT_CHECK,
+		    "account. " STOP_APPLICATIONS ". " NEXT_CHECK,
 		    reused);
 	} else if (state != CLUSTER_ACTIVE && state != CLUSTER_DEGRADED) {
 		advise(checker, "The key will be copied to the other HSMs when the cluster returns "

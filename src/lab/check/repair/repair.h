@@ -82,6 +82,8 @@ void repair_load(struct checker *checker, const struct check_repair *repair);
  * current finding must not have any advice yet.
  */
 void repair_user(struct checker *checker, const struct inventory_user *user);
+/* Returns the sentence that must follow any advice to set this user's password, or "". */
+const char *repair_password_warning(const struct inventory_user *user);
 /*
  * If no admin can log in to all HSMs, looks for an admin who can still repair another admin's
  * account.

@@ -104,17 +104,18 @@ void rule_inconsistent_policy(struct checker *checker)
 	if (anchors_differ) {
 		finding_begin(checker, "trust-anchors");
 		say(checker, "The HSMs have different mutual TLS trust anchors.");
-		advise(checker,
-		    "Run 'cluster mtls list-trust-anchors' to find the inconsistent trust anchor. "
-		    "Make sure that all HSMs are reachable, and log in as an admin. Then register "
-		    "the trust anchor again if you need it, or deregister it if you don't.");
+		advise(checker, "Run 'cluster mtls list-trust-anchors' to find the inconsistent "
+				"trust anchor. Make sure that all HSMs are reachable, and log in "
+				"as an admin. Then register the trust anchor again if you need it, "
+				"or deregister it if you don't. " BEFORE_DEREGISTERING);
 	}
 	if (cluster->mtls_level == MTLS_INCONSISTENT) {
 		finding_begin(checker, "mtls-enforcement");
 		say(checker, "Mutual TLS is enforced on %s, but not on the other HSMs.",
 		    checker_hsm_names(checker, cluster->mtls_enforced_on));
-		advise(checker, "Log in as the user named 'admin' from a client that has a mutual "
-				"TLS certificate, and run 'cluster mtls set-enforcement' again.");
+		advise(checker, "Set the level again for the whole cluster. " BEFORE_ENFORCING_MTLS
+				"Then log in as the user named 'admin', and run 'cluster mtls "
+				"set-enforcement'.");
 	}
 }
 

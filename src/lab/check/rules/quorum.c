@@ -78,12 +78,11 @@ static bool advise_existing(struct checker *checker, const struct approvers *app
 		advise(checker, "Ask user %s to register a signing key." HOW_TO_REGISTER,
 		    approvers->first_unregistered->name);
 	else if (locked && can_repair)
-		advise(checker,
+		advise(checker, "Ask an admin to set a new password for user %s.%s%s", locked->name,
+		    repair_password_warning(locked),
 		    locked->quorum && !locked->mfa
-			? "Ask an admin to set a new password for user %s."
-			: "Ask an admin to set a new password for user %s. That user must then "
-			  "register a signing key.",
-		    locked->name);
+			? ""
+			: " That user must then register a signing key.");
 	else if (absent && !absent->spread.is_deleted && can_repair)
 		advise(checker,
 		    "Fix the reported inconsistencies, so that all HSMs accept approvals from user "
