@@ -125,7 +125,7 @@ class MutualTls(ListsCase):
         self.assertNotIn("list-trust-anchors", said(self.plan(files, "--to", "cluster"), "cut-over"))
 
     def test_a_destination_that_enforces_mutual_tls_needs_client_certificates(self):
-        self.assertIn("every client has a client certificate", self.notes("", "A", level="cluster")[1])
+        self.assertIn("every client needs a client certificate", self.notes("", "A", level="cluster")[1])
 
     def test_no_anchor_is_registered_on_hsm1(self):
         lost, cutover = self.notes("A", None, HsmType="hsm1.medium")
@@ -166,6 +166,23 @@ class InventoryOption(ListsCase):
                          CLUSTER, OTHER)
         checked = self.estate.run("localhsm", "check", "--lists", self.save(files), "--cluster-id", "green").data
         self.assertEqual([cluster["cluster-id"] for cluster in checked["clusters"]], [OTHER])
+
+    def test_only_the_source_can_do_without_a_second_hsm(self):
+        one_hsm = lists.clusters(hsms=1)["Clusters"][0]["Hsms"]
+        files = {**cluster_files([key(1, "k")], Hsms=one_hsm), **cluster_files([], OTHER, Hsms=one_hsm)}
+        steps = self.run_plan(files, CLUSTER, OTHER).data["verdict"]["first"]
+        self.assertEqual([step.partition(".")[0] for step in steps if "only one HSM" in step], [
+            "Add an HSM to the source cluster, or configure the client with --disable-key-availability-check",
+            "Add an HSM to the destination cluster"])
+
+    def test_owner_of_a_key_without_details_is_added_to_a_clone_first(self):
+        unseen = {"key-reference": "0x0000000000040007", "attributes": {"label": "payroll"}}
+        people = [lists.user("admin", "admin"), lists.user("kmsuser", "crypto-user")]
+        files = {**lists.collected(CLUSTER, people, [unseen]), **lists.collected(OTHER, people[:1], [])}
+        files["clusters.json"] = {"Clusters": [lists.collected(each, [], [])["clusters.json"]["Clusters"][0]
+                                               for each in (CLUSTER, OTHER)]}
+        self.assertRegex(said(self.run_plan(files, CLUSTER, OTHER).data, "first"),
+                         "'key replicate'.*lacks a key's owner, first add that user with 'user replicate'")
 
     def test_a_damaged_cluster_list_is_named_if_the_cluster_is_not_found(self):
         directory = self.save(cluster_files([key(1, "k")], TagList=[{"Key": "Name", "Value": "production"}]))
@@ -230,7 +247,7 @@ class InventoryData(ListsCase):
         self.assertEqual(["use-quorum" in rows[label] for label in ("aes", "vague")], [True, False])
         self.assertIn("doesn't show the key's 'extractable' attribute", rows["vague"]["reason"])
         self.assertRegex(said(plan, "unknown"), "incomplete data for 1 key, so the plan assumes .*extractable")
-        self.assertIn("assumes that no quorum approvals", said(plan, "present"))
+        self.assertIn("assumes that the runbook needs no quorum", said(plan, "present"))
         self.assertEqual((plan["source"]["twin"], plan["source"]["presumed"]), (True, []))
         self.assertEqual(list(routes(self.plan(cluster_files(keys), "--to", "kms", "--filter",
                                                "attr.check-value=0x000001"))), ["aes"])

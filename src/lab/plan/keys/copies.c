@@ -183,7 +183,8 @@ int plan_step_copy_matches(struct candidate *candidate, struct error *err UNUSED
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
 		    "A possible copy on the destination has different attributes, sharing "
 		    "settings, or quorum values. If that key is a copy, change it to match the "
-		    "original. Otherwise, change its label.");
+		    "original. Otherwise, change its label, but only if no application searches "
+		    "for it.");
 	return 0;
 }
 

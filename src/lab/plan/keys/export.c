@@ -30,8 +30,8 @@ int plan_step_owner_logs_in(struct candidate *candidate, struct error *err UNUSE
 		    name);
 	if (partition_user_is_locked(&owner->row))
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
-		    "The key's owner, %s, is locked. Have an admin unlock the user with 'user "
-		    "change-password', and then create a new plan.",
+		    "The key's owner, %s, is locked. Run 'localhsm check' to see how to unlock the "
+		    "user, and then create a new plan.",
 		    name);
 	if (inventory_user(&source->cluster, name)->is_unlisted)
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,

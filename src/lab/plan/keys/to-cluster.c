@@ -113,8 +113,8 @@ static int step_owner_unlocked_on_destination(struct candidate *candidate, struc
 	if (!there || !partition_user_is_locked(&there->row))
 		return 0;
 	return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
-	    "The key's owner, %s, is locked on the destination. Have an admin unlock the user with "
-	    "'user change-password', and then create a new plan.",
+	    "The key's owner, %s, is locked on the destination. Run 'localhsm check' to see how to "
+	    "unlock the user, and then create a new plan.",
 	    name);
 }
 
