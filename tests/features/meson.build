@@ -72,6 +72,7 @@ feature_tests = {
   'plan/command': ['thorough'],
   'plan/from_lists': ['thorough'],
   'plan/runbook_files': [],
+  'plan/steps': ['long'],
   'plan/truth': ['long'],
   'quorum/approval_expiry': [],
   'quorum/approve': ['thorough'],
@@ -162,8 +163,8 @@ table_readers = ['check/rules']
 
 # These tests load the PKCS #11 library, so a build without that library doesn't define them.
 pkcs11_users = ['apply/known_keys', 'apply/walk', 'drill/applications', 'drill/isolation', 'drill/mutation', 'drill/samples',
-  'drill/service', 'drill/supervision', 'drill/verdicts', 'plan/truth', 'rehearsal/guesses', 'rehearsal/verdict',
-  'strict/leniencies', 'verify/verdicts']
+  'drill/service', 'drill/supervision', 'drill/verdicts', 'plan/steps', 'plan/truth', 'rehearsal/guesses',
+  'rehearsal/verdict', 'strict/leniencies', 'verify/verdicts']
 
 # If the PKCS #11 library is built, every test depends on it, because the programs can find it by themselves.
 foreach script, suites : feature_tests
