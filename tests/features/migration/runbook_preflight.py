@@ -238,6 +238,14 @@ class InPlaceTest(RunbookTest):
 
 
 class NewClusterTest(RunbookTest):
+    def assertKeepsSecurityGroups(self, output, new_group):
+        """Runs the printed command, with a shell function in place of the AWS CLI."""
+        command = re.search(".*aws ec2 modify-instance-attribute .*", output)[0]
+        for describe, expected in ("echo sg-ssh sg-source", f"{new_group} sg-ssh sg-source\n"), ("false", ""):
+            aws = f'aws() {{ case $2 in describe-*) {describe} ;; *) echo "$@" ;; esac; }}'
+            modified = self.estate.shell(f"{aws}\n{command}", check=False).stdout
+            self.assertEqual(modified.rpartition("--groups ")[2], expected)
+
     def test_a_finished_cluster_that_is_unreachable_is_reported_as_not_checked(self):
         inventory = Inventory(random.Random(8), 1, "hsm2m.medium")
         inventory.add("data")
@@ -277,7 +285,7 @@ class NewClusterTest(RunbookTest):
         env = {"BOOK": str(self.book), "HOOK_PATTERN": "initialize-cluster", "BEFORE": cut_off}
         output = self.migrate("--approval-timeout", "0", status=1, env=env).stdout
         cluster, = self.aws("cloudhsmv2", "describe-clusters", "--query", "Clusters[?Mode=='NON_FIPS']")
-        self.assertRegex(output, f"aws ec2 modify-instance-attribute .* --groups {cluster['SecurityGroup']} ")
+        self.assertKeepsSecurityGroups(output, cluster["SecurityGroup"])
         # Make the new cluster reachable while the runbook is waiting for it.
         self.verify(self.migrate(env={"HOOK_PATTERN": f"user list --cluster-id {cluster['ClusterId']}",
                                       "HOOK_TIMES": "2",
