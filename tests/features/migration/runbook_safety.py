@@ -58,6 +58,20 @@ class PasswordTest(SmallEstate):
         self.migrate("--destination-credentials", "new", credentials=self.credentials.partition("\n")[2])
         self.assertEqual(self.results(), {"data": "moved"})
 
+    def test_a_rehearsal_can_drop_destination_credentials_that_the_twin_rejects(self):
+        self.plan_to_other("data")
+        self.estate.write("new", "admin admin:0ther-pass\n")
+        output = self.migrate("--destination-credentials", "new", status=1)
+        self.assertIn("omit --destination-credentials, and add --new-terms", output.stderr)
+        self.migrate("--new-terms")
+        self.assertEqual(self.results(), {"data": "moved"})
+
+    def test_last_message_of_an_unfinished_collect_is_shown(self):
+        self.plan_to_other("data")
+        full_disk = f'#!/bin/sh\ncase $1 in */keys.json) exit 1; esac\nexec {shutil.which("cp")} "$@"\n'
+        os.chmod(self.estate.write("shims/cp", full_disk), 0o700)
+        self.assertRegex(self.migrate(status=1).stdout, "did not finish.*Its last message was: .*can't write")
+
     def test_failed_admin_login_on_the_destination_fails_verification(self):
         for cluster, password in ((SOURCE, PASSWORD), (self.other, "0ther-pass")):
             self.estate.ask("user", "create", "--username", "officer", "--role", "admin", "--password", password,
