@@ -221,8 +221,9 @@ class ClusterRoute(CopyingRoute):
     def _compare_protection(self) -> None:
         report_missing_mfa(self.source, self.destination, self.plan, self.report)
         try:
-            report_lower_quorum_values(self.source, self.destination, self.report, must_match=self.keeps_references)
+            # Mutual TLS comes first, because a quorum would make its commands need approvals.
             compare_mtls(self.source, self.destination, self.report, is_clone=self.keeps_references)
+            report_lower_quorum_values(self.source, self.destination, self.report, must_match=self.keeps_references)
         except Failure as failure:
             self.report.fail(f"Can't compare the quorum values and mutual TLS settings of the clusters. {failure}")
 

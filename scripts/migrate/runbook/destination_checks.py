@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Iterator
 
-from .accounts import Account
+from .accounts import Account, unlock_advice
 from .client import Client
 from .cluster import Cluster
 from .cluster_checks import check_admins, check_agreement, report_foreign_temporary_key, report_login_problem
@@ -215,8 +215,7 @@ class DestinationCheck:
         """Only a copied user must have kept MFA and the signing key. For other users, protection.py adds a note."""
         original, user = self.source.user(name), self.destination.user(name)
         if user.is_locked and not original.is_locked:
-            self.report.fail(USERS_DIFFER, f"User {name} is locked out. An admin can unlock the user with 'user "
-                             "change-password'.")
+            self.report.fail(USERS_DIFFER, f"User {name} is locked out. {unlock_advice(name)}")
         if is_copied and original.has_mfa and not user.has_mfa:
             self.report.fail(USERS_DIFFER, f"User {name} must enable MFA with 'user change-mfa token-sign'.")
         if is_copied and original.is_registered and not user.is_registered:

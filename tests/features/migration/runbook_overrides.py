@@ -66,6 +66,18 @@ class OverridesTest(RunbookTest):
                 self.estate.lab_command("kms", "generate-data-key", "--key-id", "alias/volumes", "--key-spec",
                                         "AES_256")
 
+    def test_only_the_rollback_changes_the_password_of_a_connected_key_store(self):
+        self.make_source(kms=STORE)
+        self.plan_it()
+        output = self.migrate("--allow-connected-key-store").stdout
+        self.assertRegex(output, r"the same password on every HSM: admin\..*Stop a crypto user's applications first")
+        self.assertRegex(output, "after the rollback: disconnect the key store.*new password for kmsuser.*reconnect")
+
+    def test_a_migration_to_a_clone_does_not_need_kmsuser(self):
+        self.make_source(kms=STORE)
+        self.plan_it(destination=["--to", "cluster", "--region", "us-east-1"])
+        self.assertIn("Only an in-place migration needs the password", self.migrate("--preflight").stdout)
+
     def test_a_connected_key_store_needs_no_override_after_aws_has_migrated(self):
         self.make_source(kms=STORE)
         self.plan_it()

@@ -159,6 +159,8 @@ bool plan_is_unedited_script(const struct bytes *script)
 	    "f7dde4db7d016a3e04db72c1f5022f70e3531181f95fbe199b729b79908c8ce5",
 	    /* Digest of scripts/collect in version 0.12.0. */
 	    "74344f14041678ca6331f3cc43f77e90d1568a871483fe171ba20a21c8bae813",
+	    /* Digest of scripts/collect in versions 0.13.0 and 0.13.1. */
+	    "67cdae48c86a5cedef2662f04c8197d90fea84784a4cf5dada8bf5291ef40b82",
 	};
 	bool found = has_valid_checksum_line(script);
 
