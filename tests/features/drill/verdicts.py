@@ -584,17 +584,35 @@ class MissingWorkTest(DrillCase):
                 ("wrap data; copy data; delete data; delete copy", "key-delete:2:throttled", "stuck")):
             self.assertEqual(self.verdicts(functions + script, name)[0][0], verdict, (script, name))
 
-    def test_scratch_file_of_compressed_exports_is_not_the_only_copy(self):
+    def test_overwritten_export_is_lost_although_another_export_is_unreadable(self):
+        self.estate.ask("key", "generate-symmetric", "aes", "--key-length-bytes", "32", "--label", "other",
+                        as_user=lab.ALICE)
+        script = f"""set -e
+            {WRAP} >data.json; {DELETE}
+            {WRAP.replace("=data", "=other")} | gzip >other.gz; {DELETE.replace("=data", "=other")}"""
+        self.assertEqual(self.verdicts(script, "key-delete:2:throttled")[0][0], "lost")
+
+    def test_scratch_file_of_compressed_exports_must_be_deleted(self):
         self.estate.ask("key", "generate-symmetric", "aes", "--key-length-bytes", "32", "--label", "other",
                         as_user=lab.ALICE)
         script = """status=0
             for key in data other; do
                 [ "$(keys $key)" != '[]' ] || continue
                 alice key wrap aes-no-pad --payload-filter attr.label=$key --wrapping-filter attr.label=kek >scratch &&
-                    gzip <scratch >$key.gz && alice key delete --filter attr.label=$key || status=1
+                    gzip <scratch >$key.gz && {} && alice key delete --filter attr.label=$key || status=1
             done
             exit $status"""
-        self.assertEqual(self.verdicts(script, "key-delete:1:refuses")[0][0], "stuck")
+        trial = self.trial(script.format("true"), "key-delete:1:refuses", status=1)
+        self.assertEqual(trial["verdict"], "lost")
+        self.assertIn("plain scratch file, make the command delete that file", trial["differences"][0]["detail"])
+        self.assertEqual(self.verdicts(script.format("rm scratch"), "key-delete:1:refuses")[0][0], "stuck")
+
+    def test_request_that_a_stored_setting_lets_through_is_reported_once(self):
+        lenient = "alice key list --filter attr.id=0x123"
+        for script, count in (f"{lenient}; aes new", 1), (f"aes new || ! {lenient}", 1), ("aes new", 0):
+            result = self.run_drill(f"localhsm set strict off; {script}", "--only",
+                                    "key-generate:1:throttled,login:1:throttled")
+            self.assertEqual(result.stderr.count("the setting 'strict off'"), count, str(result))
 
     def test_password_that_an_earlier_run_printed_is_not_lost(self):
         script = """if mkdir created; then
