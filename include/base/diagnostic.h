@@ -59,7 +59,7 @@ enum diagnostic_kind {
 	 * printed as one line.
 	 */
 	DIAGNOSTIC_SUPPRESSION, /* A warning didn't apply, because the program is a test runner. */
-	DIAGNOSTIC_MISMATCH,    /* The library's version differs from that of 'localhsm run'. */
+	DIAGNOSTIC_MISMATCH, /* A library's version or a stored setting differs from the run's. */
 };
 
 /* The production risks. Each has a constant, the name that users see, and a description. */

@@ -64,11 +64,10 @@ MUST_CHECK int run_summarize_diagnostics(
 void run_append_summary(const char *trial, struct bytes *out);
 /* Like run_append_summary(), but appends only the note about a wrong Region. */
 void run_append_wrong_region(const char *trial, struct bytes *out);
-/*
- * Passes the summary's reports of libraries from another version of localhsm to 'warn'. 'trial' is
- * the baseline's directory.
- */
+/* A trial's summary writes one line to this file for each DIAGNOSTIC_MISMATCH. */
+#define MISMATCHES_FILE "mismatches"
+/* Passes each line of the MISMATCHES_FILE in 'directory' to 'warn'. */
 void run_relay_mismatches(
-    const char *trial, void (*warn)(void *context, const char *text), void *context);
+    const char *directory, void (*warn)(void *context, const char *text), void *context);
 
 #endif

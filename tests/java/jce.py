@@ -121,6 +121,7 @@ class Settings(JavaTest):
                 done = self.estate.run("localhsm", "run", "--network", strict, "--", "env", *preload,
                                        *self.words(option, "SoftwareKey"), env=USER, check=True, timeout=500)
                 self.assertEqual(expected, done.stdout)
+                self.assertEqual(option == "-Dstart=lenient", "the setting 'strict off'" in done.stderr)
 
     def test_strict_property_overrides_the_setting_of_an_estate_without_changing_it(self):
         self.start("hsm2m")

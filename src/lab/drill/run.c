@@ -353,7 +353,6 @@ int drill_run(const struct drill_request *request, struct drill *drill, struct b
     struct error *err)
 {
 	struct setup setup = {.request = request, .pool = &drill->pool};
-	char path[PATH_MAX];
 	int rc;
 
 	*drill = (struct drill){.argv = request->argv, .argc = request->argc};
@@ -365,7 +364,7 @@ int drill_run(const struct drill_request *request, struct drill *drill, struct b
 	rc = request->service.request ? drill_service(&setup, drill, explanation, err)
 				      : drill_script(&setup, drill, explanation, err);
 	logins_compare(drill);
-	run_relay_mismatches(trial_path(&setup, 0, "", path), request->warn, request->warn_context);
+	run_relay_mismatches(request->workspace, request->warn, request->warn_context);
 	if (file_exists_in(request->workspace, AWS_SUBSTITUTE_MARKER))
 		request->warn(request->warn_context, AWS_SUBSTITUTE_NOTICE);
 	drop_unused_trials(request, drill);

@@ -12,6 +12,7 @@
 #include "lab/drill/checks.h"
 #include "lab/drill/isolation.h"
 #include "lab/drill/service.h"
+#include "lab/run-diagnostics.h"
 #include "lab/run.h"
 #include "localhsm/estate.h"
 
@@ -308,13 +309,14 @@ static const char *result_path(const struct setup *setup, size_t number, char pa
 	return path;
 }
 
-/* Moves the trial's AWS_SUBSTITUTE_MARKER, if any, to the workspace, where drill_run() finds it. */
-static void keep_substitute_marker(const struct setup *setup, size_t number)
+/* Moves a trial's file to the workspace for drill_run(), unless an earlier trial has done so. */
+static void keep_in_workspace(const struct setup *setup, size_t number, const char *name)
 {
 	char from[PATH_MAX], to[PATH_MAX];
 
-	(void)snprintf(to, sizeof(to), "%s/" AWS_SUBSTITUTE_MARKER, setup->request->workspace);
-	(void)rename(trial_path(setup, number, AWS_SUBSTITUTE_MARKER, from), to);
+	(void)snprintf(to, sizeof(to), "%s/%s", setup->request->workspace, name);
+	if (!file_exists_in(setup->request->workspace, name))
+		(void)rename(trial_path(setup, number, name, from), to);
 }
 
 void trial_run_in_worker(const struct setup *setup, size_t number, struct drill_trial *trial)
@@ -327,7 +329,8 @@ void trial_run_in_worker(const struct setup *setup, size_t number, struct drill_
 			   : execute_trial(setup, number, trial, &err);
 
 	trial->milliseconds = (unsigned)(drill_monotonic_ms() - began);
-	keep_substitute_marker(setup, number);
+	keep_in_workspace(setup, number, AWS_SUBSTITUTE_MARKER);
+	keep_in_workspace(setup, number, MISMATCHES_FILE);
 	/* Keep the directory of a baseline run, because the parent process reads it later. */
 	(void)trial_path(setup, number, "", path);
 	if (number >= BASELINE_RUNS_MAX)

@@ -246,6 +246,12 @@ class EstateTest(RunTest):
             script = f"{{ {reset}; localhsm set strict off; }} >/dev/null; {self.PROBE}"
             self.assertEqual("accepted\noff\n", self.script(script, "--strict", "--fresh"))
 
+    def test_request_that_a_stored_setting_lets_through_is_reported_once(self):
+        for option, script, count in (("--strict", f"{self.PROBE}; {self.PROBE}", 1), ("--strict", "true", 0),
+                                      ("--lag=none", self.PROBE, 0)):
+            done = self.run_it(option, "--fresh", "--", "/bin/sh", "-ec", f"localhsm set strict off; {script}")
+            self.assertEqual((done.status, done.stderr.count("the setting 'strict off'")), (0, count), str(done))
+
     def flushed_files(self, text, *options):
         """Runs a script under 'localhsm run', and returns the paths of the files that were flushed."""
         self.estate.run("strace", "-fy", "-o", "trace", "-e", "trace=fsync,fdatasync", "localhsm", "run", "--network",
