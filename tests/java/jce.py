@@ -126,8 +126,11 @@ class Settings(JavaTest):
     def test_strict_property_overrides_the_setting_of_an_estate_without_changing_it(self):
         self.start("hsm2m")
         self.estate.lab_command("set", "strict", "off")
-        for value, expected in ("true", "rejected"), ("on", "rejected"), ("false", "accepted"):
-            self.assertEqual(expected, self.java(f"-Dlocalhsm.jce.strict={value}", "SoftwareKey").stdout, value)
+        for values, expected, n_warnings in ((("true", "on", "yes", "1"), "rejected", 0),
+                                             (("false", "0"), "accepted", 0), (("", "ture"), "accepted", 1)):
+            for value in values:
+                done = self.java(f"-Dlocalhsm.jce.strict={value}", "SoftwareKey")
+                self.assertEqual((expected, n_warnings), (done.stdout, done.stderr.count("localhsm.jce.strict")), value)
 
     @local_only("the provider makes a local estate")
     def test_a_test_can_turn_off_the_strict_property_for_its_own_estate(self):
