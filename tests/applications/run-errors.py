@@ -97,13 +97,12 @@ with rejected: module.call("C_Finalize", None)
         said = self.summary(NOT_PRIVATE + 'aes({ck.LABEL: b"orders"}); session.find({ck.LABEL: b"Orders"})')
         self.assertRegex(said, r"(?s)1 error.\n\nNote: No key was found.*above first.\n\nError 1 of 1: .*CKA_PRIVATE")
 
-    def test_the_newest_note_comes_first_only_if_it_followed_the_last_error(self):
+    def test_the_last_error_comes_before_the_notes(self):
         error, older, newer = 'with rejected: session.call("C_SeedRandom", None, 0)\n', *(
             f'aes({{ck.LABEL: b"{label}"}}); session.find({{ck.LABEL: b"{label.upper()}"}})\n' for label in "ab")
-        for code, order in (error + older + newer, ["B", "Error", "A"]), (older + newer + error, ["Error", "B", "A"]):
+        for code in error + older + newer, older + newer + error:
             said = self.summary(code)
-            self.assertEqual(order, re.findall(r'(?m)^(?:Note: [^"]*")?(Error|A|B)\b', said))
-            self.assertEqual(order[0] == "B", "kept running after the last error" in said)
+            self.assertEqual(["Error", "B", "A"], re.findall(r'(?m)^(?:Note: [^"]*")?(Error|A|B)\b', said))
 
     def test_a_search_that_succeeded_later_leaves_no_note(self):
         find = 'session.find({ck.LABEL: b"orders"})\n'

@@ -378,11 +378,11 @@ class Tools(JavaTest):
                                *sanitizers.assignments(sanitizers.for_java()),
                                *self.words("Mistakes"), env=USER)
         self.assertEqual(3, done.status, done.stderr)
-        self.assertRegex(done.stderr, r"returned 3 errors.\n.*kept running after the last error.*\n\n"
-                         r"Note: Key.getEncoded \(Mistakes.java:\d+\) returned null.*\n"
-                         r"  Fix: .*KeyAttribute.EXTRACTABLE.*\n\n"
+        self.assertRegex(done.stderr, r"returned 3 errors.\n\n"
                          r".*Cipher.init failed .*\n  Cause: GCM.*\n  Fix: .*128-bit tag.*\n\n"
-                         r".*KeyPairGenerator.initialize .*JCE, 2 times.*\n  Cause: .*1024.*\n  Fix: .*2048")
+                         r".*KeyPairGenerator.initialize .*JCE, 2 times.*\n  Cause: .*1024.*\n  Fix: .*2048.*\n\n"
+                         r"Note: Key.getEncoded \(Mistakes.java:\d+\) returned null.*\n"
+                         r"  Fix: .*KeyAttribute.EXTRACTABLE")
         self.assertEqual(3, self.estate.lab_command("report").data["refused"])
 
     def test_keytool_ignores_dsa_keys(self):
