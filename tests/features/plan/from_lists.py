@@ -195,7 +195,7 @@ class InventoryOption(ListsCase):
         self.assertIn(f"It contains only {CLUSTER} (production)", error("prodcution"))
         for text, problem in (intact[:200], "truncated or damaged"), ("", "the file is empty"):
             self.estate.write(f"{directory}/{path}", text)
-            self.assertRegex(error("production"), f"file {path} has a problem: .*{problem}")
+            self.assertRegex(error("production"), f"shows only {CLUSTER}.*file {path} has a problem: .*{problem}")
         backups = [{"BackupId": f"backup-{letter * 11}", "BackupState": "READY", "ClusterId": CLUSTER}
                    for letter in "abc"]
         directory = self.save({"backups.json": {"Backups": backups}})
