@@ -193,7 +193,26 @@ SCRIPTS = {
         quotes=False),
     "LOGIN_UNKNOWN with a carriage return": Script(
         "sdk3", "", r"key_mgmt_util singlecmd loginHSM -u CU -s $'alice\r' -p $P findKey",
-        "grep 'username ends with a carriage return' refusal.err", quotes=False),
+        "test $(grep -o 'username ends with a carriage return' refusal.err | wc -l) = 1", quotes=False),
+    "QUORUM_VALUE of a new key": Script(
+        "hsm2m", "generate() { alice key generate-symmetric aes --label k --key-length-bytes 32 "
+        '--manage-key-quorum-value 2 --use-key-quorum-value 2 "$@"; }', "generate",
+        "grep -e --share-crypto-users refusal.out; generate --share-crypto-users bob", quotes=False),
+    "USERNAME_CHARACTER in a list with commas": Script(
+        "hsm2m", "admin user create --username carol --role crypto-user --password $P; "
+        'generate() { alice key generate-symmetric aes --label k --key-length-bytes 32 --share-crypto-users "$@"; }',
+        "generate bob,carol", "grep 'with spaces' refusal.out; generate bob carol", quotes=False),
+    "CLUSTER_NOWHERE for a variable": Script(
+        "hsm2m", "", "alice key list --cluster-id '$source'",
+        "grep \"Variables aren't expanded\" refusal.err; alice key list --cluster-id $source", quotes=False),
+    "QUORUM_SIGNATURE that isn't base64": Script(
+        "quorum", "admin quorum token-sign set-quorum-value --service user --value 2", """{
+            lines "$ADMIN" 'quorum token-sign generate --service user --token token'
+            for _ in {1..600}; do jq -e .token token >/dev/null 2>&1 && break; sleep 0.05; done
+            approve token admin officer1 >&2; jq '.signatures[0].signature += "%"' token >pasted
+            lines "user delete --username carol --role crypto-user --approval "{pasted,token}
+        } | cloudhsm-cli interactive""",
+        "grep \"isn't valid base64\" refusal.out; ! admin user list | grep carol", quotes=False),
     "LOGIN_UNKNOWN with a carriage return in the password": Script(
         "sdk3", "", r"key_mgmt_util singlecmd loginHSM -u CU -s nobody -p $P$'\r' findKey",
         "grep \"Run 'listUsers'\" refusal.err; kmu listUsers"),
