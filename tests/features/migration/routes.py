@@ -61,7 +61,7 @@ class RoutesTest(RunbookTest):
         hsm = self.aws("cloudhsmv2", "create-hsm", "--cluster-id", SOURCE, "--availability-zone", REGION + "a")["Hsm"]
         self.aws("cloudhsmv2", "delete-hsm", "--cluster-id", SOURCE, "--hsm-id", hsm["HsmId"])
         clone = self.add_cluster("--source-backup-id", self.aws(
-            "cloudhsmv2", "describe-backups", "--query", "sort_by(Backups, &CreateTimestamp)[-1].BackupId"))
+            "cloudhsmv2", "describe-backups", "--query", "max_by(Backups, &CreateTimestamp).BackupId"))
         self.estate.ask("key", "generate-symmetric", "aes", "--label", "late", "--key-length-bytes", "32",
                         "--cluster-id", SOURCE, as_user=login("user0"))
         self.assertMoves({"replicate"}, "--destination-cluster-id", clone, "--filter", "attr.label=late")

@@ -58,7 +58,7 @@ class Case(RunbookTest):
         hsm = self.aws("cloudhsmv2", "create-hsm", "--cluster-id", SOURCE, "--availability-zone", REGION + "a")["Hsm"]
         self.aws("cloudhsmv2", "delete-hsm", "--cluster-id", SOURCE, "--hsm-id", hsm["HsmId"])
         return self.aws("cloudhsmv2", "describe-backups", "--filters", f"clusterIds={SOURCE}",
-                        "--query", "sort_by(Backups, &CreateTimestamp)[-1].BackupId")
+                        "--query", "max_by(Backups, &CreateTimestamp).BackupId")
 
     def kill_at(self, pattern, *options):
         return self.migrate(*options, status=137, env={"KILL_PATTERN": pattern, "KILL_BEFORE": "1"})

@@ -94,7 +94,7 @@ approved_user() {
 }
 create_with_token() { say user create --username "$1" --role crypto-user --password "$P" --approval token; }
 
-newest_backup() { localhsm cloudhsmv2 describe-backups --query 'sort_by(Backups, &CreateTimestamp)[-1].BackupId' --output text "$@"; }
+newest_backup() { localhsm cloudhsmv2 describe-backups --query 'max_by(Backups, &CreateTimestamp).BackupId' --output text "$@"; }
 add_hsm() { localhsm cloudhsmv2 create-hsm --cluster-id "$SOURCE" --availability-zone us-east-1a; }
 migrate() { localhsm cloudhsmv2 modify-cluster --cluster-id "$SOURCE" --hsm-type "$1"; }
 restore() { localhsm up --source-backup-id "$(newest_backup "$@")" "$@"; }

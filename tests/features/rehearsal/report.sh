@@ -22,7 +22,7 @@ hsm=$(localhsm cloudhsmv2 create-hsm --cluster-id "$blue" --availability-zone eu
 	--output text)
 localhsm cloudhsmv2 delete-hsm --cluster-id "$blue" --hsm-id "$hsm" >answer
 backup=$(localhsm cloudhsmv2 describe-backups --filters "clusterIds=$blue,states=READY" \
-	--query 'sort_by(Backups,&CreateTimestamp)[-1].BackupId' --output text)
+	--query 'max_by(Backups,&CreateTimestamp).BackupId' --output text)
 green=$(localhsm up --hsm-type hsm2m.medium --source-backup-id "$backup" | jq -r '.data."cluster-id"')
 
 # Simulate applications that keep using the blue cluster after the backup.
