@@ -46,9 +46,9 @@ def print_row(*cells):
     print(f"| {' | '.join(cells)} |", flush=True)
 
 
-def run(lab, name, wanted):
+def run(lab, name, wanted, n):
     """Runs one benchmark and prints its results. Returns its summary row and the operations that scale badly."""
-    series, tries = SERIES[name], []
+    series, tries = SERIES[name]._replace(n=n or SERIES[name].n), []
     while not tries or (len(tries) < TRIES and too_slow(tries)):
         tries.append([measure(lab, series, size, wanted) for size in (series.n, 10 * series.n)])
     rows = {}
@@ -62,11 +62,11 @@ def run(lab, name, wanted):
     return rows[max(rows)] if rows else None, [f"{name}: {operation}" for operation in too_slow(tries)]
 
 
-def run_all(lab, names, wanted):
+def run_all(lab, names, wanted, n):
     """Runs the named benchmarks, prints a summary, and returns the operations that scale badly."""
     times = ("Time for n", "Time for 10 n", "Ratio")
     print_head("Series", "n", "Operation", *times, "Limit")
-    results = [run(lab, name, wanted) for name in names]
+    results = [run(lab, name, wanted, n) for name in names]
     print_head("Series", "n", "Operation that grows fastest", *times)
     for row, _ in results:
         if row:
@@ -78,13 +78,14 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__, epilog="Series: softhsm " + " ".join(SERIES))
     parser.add_argument("series", nargs="?", default="*", help="a pattern of the shell, such as 'pkcs11-*'")
     parser.add_argument("operation", nargs="?", default="*", help="a pattern too, such as C_CloseSession")
+    parser.add_argument("-n", type=int, help="the smaller number of items, instead of each series' own")
     args = parser.parse_args()
     names = fnmatch.filter(SERIES, args.series)
     compares = fnmatch.fnmatch("softhsm", args.series)
     if not names and not compares:
         parser.error(f"no series matches {args.series}: see --help")
     with Lab() as lab:
-        failed = run_all(lab, names, args.operation) if names else []
+        failed = run_all(lab, names, args.operation, args.n) if names else []
         if compares:
             libraries.compare_with_softhsm(lab, args.operation)
     if failed:

@@ -20,8 +20,9 @@ from pkcs11_case import AES_GEN, AES_KEY, EC_GEN, ECB, ECDSA, P256, PIN, USES, Z
 
 LIBRARY = os.environ["LOCALHSM_TEST_PKCS11"]
 HSM_KEYS = 16666
-LOGOUT_LIMIT = "It wipes each key once, at most 16,666 for each HSM"
+WIPE_LIMIT = "It wipes each key once, at most 16,666 for each HSM"
 SEARCH_LIMIT = "It reads each key once, at most 16,666"
+ALIASES_LIMIT = "It sorts the labels, at most 16,666"
 AES_KEY_WRAP_PAD = 0x210a  # SoftHSM's equivalent of CloudHSM's ZERO_PAD key wrap mechanism.
 SOFTHSM_PIN = "123456"
 OPENSSL = {
@@ -99,8 +100,8 @@ def use_keys(session, keys, meter):
     meter.row("C_GetAttributeValue", calls(session, keys, lambda key: [("C_GetAttributeValue", key, value, 1)]))
     meter.row("C_Encrypt", calls(session, keys, lambda key: [
         ("C_EncryptInit", ctypes.byref(ecb), key), ("C_Encrypt", block, 16, out, ctypes.byref(length))]))
-    meter.read("C_FindObjects, all", finding(session, [ck.template({ck.CLASS: ck.SECRET_KEY})], len(keys)))
-    meter.limits["C_FindObjects, all"] = SEARCH_LIMIT
+    meter.read("C_FindObjects, all", finding(session, [ck.template({ck.CLASS: ck.SECRET_KEY})], len(keys)),
+               SEARCH_LIMIT)
 
 
 def wrap_keys(session, keys, meter, mechanism=ZERO_PAD, spare=0):
@@ -140,8 +141,7 @@ def aes_keys(lab, size, meter, logs="full", token=False):
             other = session.module.open()
             if meter.wants(ending):
                 generating(other, size)[0]()
-                meter.row(ending, functools.partial(other.call, ending),
-                          LOGOUT_LIMIT if ending == "C_Logout" else None)
+                meter.row(ending, functools.partial(other.call, ending), WIPE_LIMIT)
 
 
 def key_pairs(lab, size, meter):
@@ -195,7 +195,7 @@ def java_keys(lab, size, meter):
                                   env={"HSM_USER": "alice", "HSM_PASSWORD": PASSWORD})
     for line in done.stdout.splitlines():
         operation, nanoseconds = line.split()
-        meter.record(operation, int(nanoseconds) / 1e9)
+        meter.record(operation, int(nanoseconds) / 1e9, ALIASES_LIMIT if operation == "aliases" else None)
 
 
 def softhsm(lab, meter):

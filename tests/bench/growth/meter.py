@@ -34,28 +34,26 @@ class Meter:
     def wants(self, operation):
         return fnmatch.fnmatch(operation, self.wanted)
 
-    def record(self, operation, seconds):
+    def record(self, operation, seconds, limit=None):
+        """Records a time. For an operation that may grow faster than linearly, 'limit' says what bounds its size."""
         if self.wants(operation):
             self.seconds[operation] = min(seconds, self.seconds.get(operation, seconds))
-
-    def step(self, operation, work):
-        """Times work() and returns its result. It runs even if the operation isn't selected, as later steps need it."""
-        before = self.clock()
-        result = work()
-        self.record(operation, self.clock() - before)
-        return result
-
-    def row(self, operation, work, limit=None):
-        """Times work() if the operation is selected.
-
-        For an operation that may grow faster than linearly, 'limit' describes what bounds its size.
-        """
-        if self.wants(operation):
-            self.step(operation, work)
         if limit:
             self.limits[operation] = limit
 
-    def read(self, operation, work):
+    def step(self, operation, work, limit=None):
+        """Times work() and returns its result. It runs even if the operation isn't selected, as later steps need it."""
+        before = self.clock()
+        result = work()
+        self.record(operation, self.clock() - before, limit)
+        return result
+
+    def row(self, operation, work, limit=None):
+        """Times work() if the operation is selected. Use step() instead if a later operation depends on the work."""
+        if self.wants(operation):
+            self.step(operation, work, limit)
+
+    def read(self, operation, work, limit=None):
         """Times a short, repeatable operation several times, and records the fastest run."""
         for _ in range(READS):
-            self.row(operation, work)
+            self.row(operation, work, limit)
