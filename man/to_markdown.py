@@ -23,7 +23,7 @@ ROOT = Path(__file__).resolve().parent.parent
 COMMAND = "python3 man/to_markdown.py"
 # The pages that the build generates, and the source of each one's content.
 BUILT_PAGES = {
-    "cloudhsm-cli.1": "commands/cloudhsm-cli and include/base/guesses.def",
+    "cloudhsm-cli.1": "commands/cloudhsm-cli",
     "localhsm-apply.1": "commands/localhsm/apply.c",
     "localhsm-drill.1": "commands/localhsm/drill.c",
     "localhsm-run.1": "commands/localhsm/run.c",
@@ -39,6 +39,14 @@ with examples, such as `man cloudhsm-cli-key-list`.
 [cloudhsm-cli(1)](cloudhsm-cli.md) describes the key filters, key attributes, and environment variables.
 [localhsm-permissions(7)](localhsm-permissions.7.md) says who can run each command, and
 [localhsm-errors(7)](localhsm-errors.7.md) lists the errors."""
+# In these copies, a link replaces each listed section, because another page has the same content.
+REPLACED_SECTIONS = {
+    "cloudhsm-cli.1": {
+        "## COMMANDS": "The [command reference](cloudhsm-cli-commands.md) shows the usage of every command.",
+        "### Guesses": "Where AWS doesn't document its behavior, localhsm makes the guesses that are listed in "
+                       "[localhsm-fidelity(7)](localhsm-fidelity.7.md#guesses).",
+    },
+}
 INDEX_INTRODUCTION = """\
 These are Markdown copies of localhsm's longer man pages. To read any other page, install localhsm, and run a command
 such as `man localhsm-check`. For guides, see the [manual](../../README.md#manual)."""
@@ -196,6 +204,17 @@ def built_notice(origin: str) -> str:
     return f"<!-- Generated from {origin}. After a change there, build, and then run: {COMMAND} BUILD -->"
 
 
+def replace_sections(blocks: Iterable[str], replacements: dict[str, str]) -> Iterator[str]:
+    """Replaces the blocks between each heading in 'replacements' and the next heading."""
+    is_replaced = False
+    for block in blocks:
+        if block.startswith("#"):
+            is_replaced = block in replacements
+            yield from [block, replacements[block]] if is_replaced else [block]
+        elif not is_replaced:
+            yield block
+
+
 def convert(page: str, source: str, pages: Collection[str]) -> str:
     """Converts a page's mdoc source to Markdown."""
     summary, sections = parse(source)
@@ -213,7 +232,7 @@ def convert(page: str, source: str, pages: Collection[str]) -> str:
             blocks += ["## SYNOPSIS", "```text\n" + "\n".join(usages) + "\n```"]
         else:
             blocks += converter.blocks(section)
-    return "\n\n".join(blocks) + "\n"
+    return "\n\n".join(replace_sections(blocks, REPLACED_SECTIONS.get(page, {}))) + "\n"
 
 
 def wrap_usage(usage: str) -> str:

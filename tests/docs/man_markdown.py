@@ -67,6 +67,12 @@ class ConversionTest(unittest.TestCase):
     def test_a_synopsis_becomes_a_code_block(self):
         self.assertIn("## SYNOPSIS\n\n```text\none [-a] FILE\n```\n", convert(".Sh SYNOPSIS\n.Nm\n.Op Fl a\n.Ar FILE"))
 
+    def test_the_copy_of_cloudhsm_cli_links_to_the_commands_and_the_guesses(self):
+        source = HEADER + "Text.\n.Sh COMMANDS\nOne.\n.Pp\nTwo.\n.Sh CAVEATS\nKept.\n.Ss Guesses\nThree.\n"
+        self.assertRegex(to_markdown.convert("cloudhsm-cli.1", source, []),
+                         r"\n## COMMANDS\n\n.*\(cloudhsm-cli-commands\.md\).*\n\n## CAVEATS\n\nKept\.\n\n"
+                         r"### Guesses\n\n.*\(localhsm-fidelity\.7\.md#guesses\)\.\n$")
+
     def test_a_table_is_rejected_instead_of_dropped(self):
         with self.assertRaises(to_markdown.UnsupportedMarkup):
             convert(".Bl -column a b\n.It a Ta b\n.El")
