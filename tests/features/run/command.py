@@ -252,6 +252,18 @@ class EstateTest(RunTest):
             done = self.run_it(option, "--fresh", "--", "/bin/sh", "-ec", f"localhsm set strict off; {script}")
             self.assertEqual((done.status, done.stderr.count("the setting 'strict off'")), (0, count), str(done))
 
+    def test_merge_of_inconsistent_hsms_that_a_stored_setting_allows_is_reported(self):
+        hsm = self.estate.lab_command("status").data["clusters"][0]["hsms"][0]["hsm-id"]
+        self.estate.lab_command("fault", "set", "--kind", "lost-write", "--hsm-id", hsm)
+        self.estate.make_users("carol")
+        self.estate.lab_command("snapshot", "save", "inconsistent")
+        add_hsm = (f"localhsm cloudhsmv2 create-hsm --cluster-id {self.estate.clusters['source']} "
+                   f"--availability-zone {self.estate.zone()}; localhsm status")
+        for setting, count in ("off", 1), ("on", 0):
+            done = self.run_it("--strict", "--snapshot", "inconsistent", "--", "/bin/sh", "-ec",
+                               f"localhsm set strict {setting}; {add_hsm}")
+            self.assertEqual((done.status, done.stderr.count("the setting 'strict off'")), (0, count), str(done))
+
     def flushed_files(self, text, *options):
         """Runs a script under 'localhsm run', and returns the paths of the files that were flushed."""
         self.estate.run("strace", "-fy", "-o", "trace", "-e", "trace=fsync,fdatasync", "localhsm", "run", "--network",
