@@ -43,8 +43,7 @@ class Application:
         signing.write_json(self.path("settings.json"), settings)
 
     def back_up(self):
-        if not os.path.exists(self.backup):
-            shutil.copytree(self.directory, self.backup)
+        shutil.copytree(self.directory, self.backup, dirs_exist_ok=True)
 
     def restore(self):
         shutil.rmtree(self.directory)

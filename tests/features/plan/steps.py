@@ -18,11 +18,11 @@ ACTIONS = {
     "first migrate only the keys that share one of these IDs": "migrate_one_id",
     "plan again for the same destination": "plan_after_one_id",
     "to the clone with 'key replicate'": "replicate_listed_keys",
-    "Add that user to the credentials file": "add_kmsuser_credentials",
+    "Add kmsuser to the credentials file": "add_kmsuser_credentials",
     "collect a new inventory, and create a new plan": "replace_plan",
     "Run that command, and review the result": "verify",
     "If the source might have new keys.*plan and migrate again with --destination-cluster-id": "plan_for_new_keys",
-    "Back up each client's CA certificate and configuration files": "back_up_client",
+    "back up its configuration files, CA certificate, and application settings": "back_up_client",
     "Copy the destination's CA certificate to each client under a new name": "copy_ca",
     "install the destination's CA certificate on each client as customerCA.crt": "replace_ca",
     "with 'cluster mtls register-trust-anchor'": "register_anchor",
@@ -201,7 +201,6 @@ class Operator:
 
     def switch_client(self, step):
         application = self.account.application
-        application.back_up()  # The rollback restores the settings that the client had before the switch.
         ca = ["--hsm-ca-cert", application.path("new-ca.crt")] if "--hsm-ca-cert" in step else []
         application.configure("--cluster-id", self.home, *ca)
 
@@ -290,7 +289,7 @@ MISTAKES = {
          "To roll back, stop your applications, restore the previous settings of each client and application, and "
          "restart your applications. Then ")),
     "an in-place rollback doesn't restore the key store": (
-        in_place, "KMS can't decrypt at the end", ("^A KMS key store loses .*", "")),
+        in_place, "KMS can't decrypt at the end", ("^The keys of a KMS key store are unavailable if .*", "")),
 }
 
 
