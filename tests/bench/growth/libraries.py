@@ -21,7 +21,7 @@ from pkcs11_case import AES_GEN, AES_KEY, EC_GEN, ECB, ECDSA, P256, PIN, USES, Z
 LIBRARY = os.environ["LOCALHSM_TEST_PKCS11"]
 HSM_KEYS = 16666
 WIPE_LIMIT = "It wipes each key once, at most 16,666 for each HSM"
-SEARCH_LIMIT = "It reads each key once, at most 16,666"
+SEARCH_LIMIT = "It sorts the keys, at most 16,666"
 ALIASES_LIMIT = "It sorts the labels, at most 16,666"
 AES_KEY_WRAP_PAD = 0x210a  # SoftHSM's equivalent of CloudHSM's ZERO_PAD key wrap mechanism.
 SOFTHSM_PIN = "123456"
