@@ -187,8 +187,16 @@ class KilledArchive(Archive):
         self.compare_all(lambda name: self.of_files(name, "finished"), finish=self.SLOW)
 
 
-class Version0131Test(KilledArchive, LabTest):
+class Version0132Test(KilledArchive, LabTest):
     """Covers the scenarios in record.py."""
+
+    ARCHIVE = "version-0.13.2.tar.xz"
+    ANSWERS = 28
+    SLOW = frozenset({"killed_clone", "killed_create", "killed_kms", "killed_unwrap"})
+
+
+class Version0131Test(KilledArchive, LabTest):
+    """Covers the same scenarios as Version0132Test."""
 
     ARCHIVE = "version-0.13.1.tar.xz"
     ANSWERS = 28
@@ -196,7 +204,7 @@ class Version0131Test(KilledArchive, LabTest):
 
 
 class Version0130Test(KilledArchive, LabTest):
-    """Covers the same scenarios as Version0131Test."""
+    """Covers the same scenarios as Version0132Test."""
 
     ARCHIVE = "version-0.13.0.tar.xz"
     ANSWERS = 28
@@ -204,7 +212,7 @@ class Version0130Test(KilledArchive, LabTest):
 
 
 class Version0120Test(KilledArchive, LabTest):
-    """Covers the same scenarios as Version0131Test."""
+    """Covers the same scenarios as Version0132Test."""
 
     ARCHIVE = "version-0.12.0.tar.xz"
     ANSWERS = 28
@@ -212,7 +220,7 @@ class Version0120Test(KilledArchive, LabTest):
 
 
 class Version0110Test(KilledArchive, LabTest):
-    """Covers the same scenarios as Version0131Test."""
+    """Covers the same scenarios as Version0132Test."""
 
     ARCHIVE = "version-0.11.0.tar.xz"
     ANSWERS = 28
@@ -220,7 +228,7 @@ class Version0110Test(KilledArchive, LabTest):
 
 
 class Version0100Test(KilledArchive, LabTest):
-    """Covers the same scenarios as Version0131Test."""
+    """Covers the same scenarios as Version0132Test."""
 
     ARCHIVE = "version-0.10.0.tar.xz"
     ANSWERS = 28
@@ -228,7 +236,7 @@ class Version0100Test(KilledArchive, LabTest):
 
 
 class Version090Test(KilledArchive, LabTest):
-    """Covers the same scenarios as Version0131Test."""
+    """Covers the same scenarios as Version0132Test."""
 
     ARCHIVE = "version-0.9.0.tar.xz"
     ANSWERS = 28

@@ -155,6 +155,11 @@ class Version0131Test(Version060Test):
     SLOW = released.Version0131Test.SLOW
 
 
+class Version0132Test(Version060Test):
+    ARCHIVE, ANSWERS = released.Version0132Test.ARCHIVE, released.Version0132Test.ANSWERS
+    SLOW = released.Version0132Test.SLOW
+
+
 class Version050Test(Dumped, lab.LabTest):
     ARCHIVE, ANSWERS = released.Version050Test.ARCHIVE, released.Version050Test.ANSWERS
     SLOW = released.Version050Test.SLOW
