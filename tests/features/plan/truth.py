@@ -205,8 +205,8 @@ class Predictions(ChangeCase):
         # In the Python modules, the service and the operation are separate strings, so join them.
         called = actions_in(re.sub(r'",\s+"', " ", "\n".join(lines)))
         self.assertLessEqual({"iam:SimulatePrincipalPolicy", "kms:DescribeKey", "cloudhsm:DeleteHsm"}, called)
-        # The runbook never changes a key policy. It only advises the operator to do so.
-        self.assertLessEqual(called - {"kms:PutKeyPolicy"}, planned)
+        # The runbook never changes a key policy or a key store. It only advises the operator to do so.
+        self.assertLessEqual(called - {"kms:PutKeyPolicy", "kms:UpdateCustomKeyStore"}, planned)
 
     def test_a_label_that_is_not_utf_8(self):
         self.start()
