@@ -15,7 +15,7 @@ foreach name, pages : {
   'aws': {'docs/kms': 0, 'docs/scripts': 1, 'docs/aws': 2},
   'softhsm': {'docs/softhsm': 1},
   'applications': {'docs/applications': 5, 'docs/importing': 0, 'docs/services': 1, 'docs/parity': 9},
-  'java': {'docs/java': 4},
+  'java': {'docs/java': 5},
 }
   chain = [files('chain.py')]
   foreach page, not_run : pages
