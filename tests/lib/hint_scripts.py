@@ -193,7 +193,7 @@ SCRIPTS = {
         quotes=False),
     "LOGIN_UNKNOWN with a carriage return": Script(
         "sdk3", "", r"key_mgmt_util singlecmd loginHSM -u CU -s $'alice\r' -p $P findKey",
-        "test $(grep -o 'username ends with a carriage return' refusal.err | wc -l) = 1", quotes=False),
+        "grep 'username ends with a carriage return' refusal.err", quotes=False),
     "QUORUM_VALUE of a new key": Script(
         "hsm2m", "generate() { alice key generate-symmetric aes --label k --key-length-bytes 32 "
         '--manage-key-quorum-value 2 --use-key-quorum-value 2 "$@"; }', "generate",

@@ -65,6 +65,14 @@ class NewClusterTest(SmallEstate):
         self.assertEqual((self.count_calls(f"-hsm --cluster-id {SOURCE}"), self.count_calls("key replicate")), (0, 1))
         self.assertMigrated()
 
+    def test_advice_about_mutual_tls_protects_clients_and_key_stores(self):
+        self.estate.shell(recipes.CERTIFICATES)
+        self.estate.ask("cluster", "mtls", "register-trust-anchor", "--path", "root.crt", "--cluster-id", SOURCE,
+                        as_user=login("admin"))
+        self.plan_to_other("data")
+        self.assertRegex(self.migrate().stdout, "If a KMS key store uses that cluster, don't enforce.*install a "
+                                                "trusted certificate.*restart.*set-enforcement")
+
     def test_a_clone_that_is_created_again_does_not_restore_deleted_keys(self):
         far = "us-west-2"
         self.make_plan("--to", "cluster", "--region", far)

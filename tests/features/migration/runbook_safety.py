@@ -58,6 +58,13 @@ class PasswordTest(SmallEstate):
         self.migrate("--destination-credentials", "new", credentials=self.credentials.partition("\n")[2])
         self.assertEqual(self.results(), {"data": "moved"})
 
+    def test_applications_are_stopped_before_a_locked_user_gets_a_password(self):
+        self.plan_to_other("data")
+        self.estate.session(*["login --username user0 --role crypto-user --password Wr0ng-pass"] * 12,
+                            words=["--cluster-id", SOURCE])
+        self.assertRegex(self.migrate("--preflight", status=1).stdout,
+                         "The user is locked out.*'user change-password'. Stop a crypto user's applications first")
+
     def test_a_rehearsal_can_drop_destination_credentials_that_the_twin_rejects(self):
         self.plan_to_other("data")
         self.estate.write("new", "admin admin:0ther-pass\n")

@@ -118,6 +118,11 @@ class ScriptsTest(LabTest):
         self.assertIn("Fix: The password starts with a UTF-16 byte order mark", said)
         self.assertNotIn(PASSWORD, said)
 
+    def test_key_mgmt_util_explains_a_stray_character_once(self):
+        done = self.lab.estate("sdk3").run("localhsm", "run", "--", "key_mgmt_util", "singlecmd", "loginHSM",
+                                           "-u", "CU", "-s", "alice\r", "-p", PASSWORD, "findKey")
+        self.assertEqual(done.stderr.partition("Fix:")[2].count("username ends with a carriage return"), 1, str(done))
+
     def test_a_temporary_user_keeps_a_stray_character_and_gets_a_hint(self):
         done = self.fail_on_any("cloudhsm-cli key list", "--crypto-user", f"alice:{PASSWORD}\r")
         self.assertEqual(0, done.status)
