@@ -114,8 +114,8 @@ void rule_inconsistent_policy(struct checker *checker)
 		say(checker, "Mutual TLS is enforced on %s, but not on the other HSMs.",
 		    checker_hsm_names(checker, cluster->mtls_enforced_on));
 		advise(checker, "Set the level again for the whole cluster. " BEFORE_ENFORCING_MTLS
-				"Then log in as the user named 'admin', and run 'cluster mtls "
-				"set-enforcement'.");
+				"In either case, log in as the user named 'admin' from a client "
+				"that has a certificate, and run 'cluster mtls set-enforcement'.");
 	}
 }
 
