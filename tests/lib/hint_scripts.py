@@ -417,7 +417,7 @@ SCRIPTS = {
         "grep 'alice has the role crypto-user, not admin' refusal.out", quotes=False),
     "USER_LOCKED of one admin of two": Script(
         "quorum", "lock_admin", "admin key list",
-        """grep "admin is locked on $oldest .*another admin, such as officer1," refusal.out
+        """grep "admin is locked on $oldest .*another admin, such as officer1,.*applications first" refusal.out
         CLOUDHSM_ROLE=admin CLOUDHSM_PIN=officer1:$P \\
             cloudhsm-cli user change-password --username admin --role admin --password $P; admin key list"""),
     "USER_LOCKED of the only admin on one HSM": Script(
