@@ -174,21 +174,22 @@ class WarningTest(MissedChangeTest):
                 answer = admin.change_mfa(pair, "--change-quorum", user="alice", role=USER_ROLE)
                 self.assertEqual(answer["error_code"], 0, answer)
 
-            def warning_of_login():
-                # The login fails if the client asks the outdated HSM first.
-                self.assertTrue(any(alice.login_mfa(alice.pair)["error_code"] == 0 for _ in range(40)))
-                warning = alice.last_stderr
-                alice.data("logout")
-                return warning
+            def log_in_after_a_missed_change():
+                change_key(admin.pair)
+                self.estate.lab_command("fault", "set", "--hsm-id", self.second, "--kind", "lost-write")
+                change_key(alice.pair)
+                self.find()
+                return alice.login_mfa(alice.pair)["error_code"] == 0
 
             admin.enter()
-            change_key(admin.pair)
-            self.estate.lab_command("fault", "set", "--hsm-id", self.second, "--kind", "lost-write")
+            # The login fails if the client happens to ask the outdated HSM first. Each attempt changes the key again,
+            # which resets the count of failed logins, so that bad luck can't lock the user.
+            self.assertTrue(any(log_in_after_a_missed_change() for _ in range(40)))
+            self.expect(alice.last_stderr, ENTERED, "repeat the last 'user change-mfa token-sign'")
+            alice.data("logout")
             change_key(alice.pair)
-            self.find()
-            self.expect(warning_of_login(), ENTERED, "repeat the last 'user change-mfa token-sign'")
-            change_key(alice.pair)
-            self.assertEqual(warning_of_login(), "")
+            self.assertEqual(alice.login_mfa(alice.pair)["error_code"], 0)
+            self.assertEqual(alice.last_stderr, "")
 
     def test_quorum_value_missing_from_an_hsm_causes_a_warning(self):
         third = self.join()
