@@ -437,6 +437,8 @@ class World:
                         *(word for cluster in sorted(clusters) for word in ("--cluster-id", cluster)),
                         *(["--kms", "us-east-1"] if self.route == "kms" and not forgets_kms else []),
                         "--signing-keys", people.SIGNING_KEYS, "--credentials", "people", directory)
+        # Inventories are dated in whole seconds. Wait for the next second, so that a later inventory has a later date.
+        time.sleep(1 - time.time() % 1)
 
     def plan_again(self, basis, *options):
         """Repeats the first plan's command, as the runbook advises. A plan for a new cluster can't see the copies."""
@@ -535,7 +537,6 @@ class World:
         rejected, lists = self.rejected_logins(), self.number("lists")
         if self.verified_lists:
             shutil.copytree(self.estate.path(self.verified_lists), self.estate.path(lists))
-        time.sleep(1)  # Inventories are dated in whole seconds.
         self.collect_into(f"{lists}/newer" if way == "beside" else lists, forgets_kms=way == "without-kms")
         self.verify_inventory(lists, rejected)
         if way != "over":
