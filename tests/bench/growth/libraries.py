@@ -22,6 +22,7 @@ LIBRARY = os.environ["LOCALHSM_TEST_PKCS11"]
 HSM_KEYS = 16666
 WIPE_LIMIT = "It wipes each key once, at most 16,666 for each HSM"
 SEARCH_LIMIT = "It sorts the keys, at most 16,666"
+PAGES_LIMIT = "Each deletion reads and writes more database pages, for at most 16,666 keys"
 ALIASES_LIMIT = "It sorts the labels, at most 16,666"
 AES_KEY_WRAP_PAD = 0x210a  # SoftHSM's equivalent of CloudHSM's ZERO_PAD key wrap mechanism.
 SOFTHSM_PIN = "123456"
@@ -136,7 +137,7 @@ def aes_keys(lab, size, meter, logs="full", token=False):
         wrap_keys(session, keys, meter)
         meter.row("C_SetAttributeValue", calls(session, zip(keys, templates(size, ck.LABEL, "new")),
                                                lambda each: [("C_SetAttributeValue", *each, 1)]))
-        meter.step("C_DestroyObject", destroying(session, keys))
+        meter.step("C_DestroyObject", destroying(session, keys), PAGES_LIMIT if token else None)
         for ending in () if token else ("C_CloseSession", "C_Logout"):
             other = session.module.open()
             if meter.wants(ending):
