@@ -49,6 +49,7 @@ openssl = dependency('libcrypto', version: '>=3.0')
 sqlite = dependency('sqlite3', version: '>=3.37')
 cjson = dependency('libcjson')
 libedit = dependency('libedit')
+libyaml = dependency('yaml-0.1')
 libm = cc.find_library('m', required: false)
 threads = dependency('threads')
 

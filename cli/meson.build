@@ -51,7 +51,6 @@ sources = files(
   'style/aws/render.c',
   'style/aws/table.c',
   'style/aws/usage.c',
-  'style/aws/yaml.c',
   'style/clap/format.c',
   'style/clap/help.c',
   'style/clap/man.c',

@@ -13,7 +13,7 @@ foreach row : program_folders
   if folder not in command_libraries
     subdir(folder)
     command_libraries += {folder: static_library('commands-' + row[0], sources,
-      link_with: uses + [common], kwargs: layer)}
+      link_with: uses + [common], dependencies: folder == 'localhsm' ? libyaml : [], kwargs: layer)}
   endif
   tables += {row[0]: command_libraries[folder]}
   mains += {row[0]: files(folder / 'main.c')}

@@ -39,7 +39,8 @@ library_file() {
 check_system() {
 	check_glibc "$(library_file libcrypto libcrypto.so)" "$(library_file sqlite3 libsqlite3.so)" \
 		"$(library_file libcjson libcjson.so)" "$(library_file libedit libedit.so)" \
-		"$(library_file libmicrohttpd libmicrohttpd.so)" "$(library_file libcbor libcbor.so)"
+		"$(library_file libmicrohttpd libmicrohttpd.so)" "$(library_file libcbor libcbor.so)" \
+		"$(library_file yaml-0.1 libyaml.so)"
 }
 
 # loaded_libraries PROGRAM...: prints the paths of the shared libraries that the programs load, except the C library.
@@ -79,7 +80,12 @@ check_needs() {
 # it would conflict with the copy that the application uses.
 check_contents() {
 	check_glibc "$prefix"/bin/* "$prefix"/lib/lib*.so "$prefix"/lib/private/* "$scratch"/native/lib*
-	check_needs '^lib(cbor|cjson|edit|sqlite3)\.' "$prefix"/bin/*
+	for program in "$prefix"/bin/*; do
+		case ${program##*/} in
+		localhsm) check_needs '^lib(cbor\.|cjson\.|edit\.|sqlite3\.|yaml-0\.)' "$program" ;;
+		*) check_needs '^lib(cbor|cjson|edit|sqlite3)\.' "$program" ;;
+		esac
+	done
 	for library in "$prefix"/lib/lib*.so "$scratch"/native/lib*; do
 		case ${library##*/} in
 		libcloudhsm_openssl_*) check_needs '^lib(cjson|crypto)\.' "$library" ;;

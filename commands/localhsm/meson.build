@@ -64,6 +64,7 @@ sources = files(
   'aws/skeleton.c',
   'aws/validate.c',
   'aws/value.c',
+  'aws/yaml.c',
   'set/access.c',
   'set/account-id.c',
   'set/all.c',

@@ -28,6 +28,7 @@
 struct args;
 struct bytes;
 struct hint_reader;
+struct json;
 struct line_style;
 struct reply;
 struct secret;
@@ -425,6 +426,12 @@ struct program {
 	 */
 	int (*settings)(struct command_context *context, const struct args *args,
 	    const char **output, struct error *err);
+	/*
+	 * Appends 'value' as YAML for an ANSWER_AWS command. If 'is_terminal' is true, characters
+	 * that are unsafe for a terminal are escaped. This is a hook so that programs without such
+	 * commands don't link libyaml.
+	 */
+	void (*print_yaml)(const struct json *value, bool is_terminal, struct bytes *out);
 	/*
 	 * Opens the resources in 'command->needs', and checks the user's role against
 	 * 'command->roles'. Called after the arguments are validated.

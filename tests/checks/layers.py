@@ -97,6 +97,7 @@ RESERVED = {
     "cjson/": ["src/json"],
     "cbor.h": ["src/server"],
     "microhttpd.h": ["src/server"],
+    "yaml.h": ["commands/localhsm"],
     "histedit.h": ["cli"],
     "editline/": ["cli"],
 }

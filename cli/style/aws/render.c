@@ -8,6 +8,7 @@
 #include "cli/answer.h"
 #include "cli/args.h"
 #include "cli/parse.h"
+#include "cli/shell.h"
 #include "json/json.h"
 #include "json/query/query.h"
 
@@ -54,6 +55,7 @@ struct settings {
 	const char *query; /* The --query expression, or NULL. */
 	const char *path;
 	const struct screen *screen;
+	const struct program *program;
 };
 
 /* The recursion below is safe, because the JSON parser limits the nesting depth. */
@@ -165,7 +167,7 @@ static int print_stream_item(
 		json_free(list);
 		return error_raise(err, ERR_MEMORY);
 	}
-	render_aws_yaml(list, settings->screen->is_terminal, out);
+	settings->program->print_yaml(list, settings->screen->is_terminal, out);
 	json_free(list);
 	return 0;
 }
@@ -193,7 +195,7 @@ static int print(
 		else if (settings->output == AWS_OUTPUT_TABLE)
 			rc = print_table(settings, found, out, err);
 		else if (settings->output == AWS_OUTPUT_YAML)
-			render_aws_yaml(found, settings->screen->is_terminal, out);
+			settings->program->print_yaml(found, settings->screen->is_terminal, out);
 		else
 			rc = print_stream_item(settings, found, out, err);
 	}
@@ -278,8 +280,8 @@ bool render_aws_needs_tree(const struct args *args, const struct reply *reply)
 int render_aws(const struct screen *screen, const struct args *args, struct reply *reply,
     struct bytes *out, struct error *err)
 {
-	const struct settings settings = {
-	    (enum aws_output)reply->output, query_of(args), args->command->path, screen};
+	const struct settings settings = {(enum aws_output)reply->output, query_of(args),
+	    args->command->path, screen, reply->shell->program};
 	enum aws_output output = settings.output;
 	struct json *json;
 	int rc = 0;

@@ -67,10 +67,5 @@ void aws_append_operation(const char *path, struct bytes *out);
 /* Appends 'value' in the AWS CLI's table format, under the specified title. */
 MUST_CHECK int render_aws_table(const char *title, const struct json *value, size_t columns,
     struct bytes *out, struct error *err);
-/*
- * Appends 'value' as YAML. If 'is_terminal' is true, characters that are unsafe for a terminal are
- * written as YAML escapes.
- */
-void render_aws_yaml(const struct json *value, bool is_terminal, struct bytes *out);
 
 #endif
