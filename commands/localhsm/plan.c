@@ -12,7 +12,6 @@
 #include "commands/common/complete.h"
 #include "commands/localhsm/app.h"
 #include "commands/localhsm/cluster-choice.h"
-#include "commands/localhsm/inventory-option.h"
 #include "commands/localhsm/output.h"
 #include "commands/localhsm/plan-lists.h"
 #include "lab/inventory-reader.h"
@@ -28,7 +27,6 @@
 
 enum option {
 	OPT_INVENTORY,
-	OPT_LISTS,
 	OPT_SOURCE_CLUSTER_ID,
 	OPT_DESTINATION_CLUSTER_ID,
 	OPT_TO,
@@ -41,6 +39,7 @@ enum option {
 	OPT_FILTER,
 	OPT_LEAVE_KEY,
 	OPT_LEAVE_USER,
+	OPT_LEAVE_SETTING,
 	OPT_OUTPUT,
 	OPT_SAVE,
 	OPT_CHECK,
@@ -60,13 +59,21 @@ static const struct option_choice usages[] = {
     {"SIGN_VERIFY"}, {"ENCRYPT_DECRYPT"}, {"KEY_AGREEMENT"}};
 /* These choices must be in the same order as enum hash_function, starting at HASH_SHA224. */
 static const struct option_choice hashes[] = {{"sha224"}, {"sha256"}, {"sha384"}, {"sha512"}};
+/* These values must equal those of protection_name(). */
+static const struct option_choice settings[PROTECTIONS] = {
+    [PROTECTION_QUORUM] = {"quorum", "The quorum values of the admins' services"},
+    [PROTECTION_MFA] = {"mfa", "Each user's multi-factor authentication"},
+    [PROTECTION_MTLS] = {"mtls", "The trust anchors and the enforcement of mutual TLS"},
+};
 
 static const struct option_choice formats[] = {FORMATS_PAGE, FORMAT_CSV};
 
 static const struct option_spec options[] = {
-    INVENTORY_OPTIONS(OPT_INVENTORY, 0,
-	"The directory that contains an inventory of your real clusters, as saved by the collect "
-	"script"),
+    [OPT_INVENTORY] = {.name = "inventory",
+	.type = OPTION_PATH,
+	.metavar = "DIR",
+	.help = "The directory that contains an inventory of your real clusters, as saved by the "
+		"collect script"},
     [OPT_SOURCE_CLUSTER_ID] = {.name = "source-cluster-id",
 	.positional = "SOURCE",
 	.type = OPTION_STRING,
@@ -128,6 +135,13 @@ static const struct option_spec options[] = {
 	.help = "Exclude these users from the migration, but not their keys. For example, you can "
 		"exclude an admin that you plan to create yourself. An in-place migration or a new "
 		"clone still includes every user"},
+    [OPT_LEAVE_SETTING] = {.name = "leave-setting",
+	.type = OPTION_LIST,
+	.choices = settings,
+	.n_choices = ARRAY_LENGTH(settings),
+	.metavar = "SETTING",
+	.help = "Exclude these settings from the migration. Otherwise, the runbook and 'localhsm "
+		"verify' fail until the destination cluster has them too"},
     [OPT_OUTPUT] = OUTPUT_OPTION(formats),
     [OPT_SAVE] = SAVE_OPTION(".html, .md, or .csv"),
     [OPT_CHECK] = {.name = "check",
@@ -169,6 +183,10 @@ static int check_target(const struct args *args, struct error *err)
 			return error_raisef(err, ERR_USAGE, "--%s requires --to %s",
 			    options[needs[i].option].name, targets[needs[i].target].value);
 	}
+	if (args_has(args, OPT_LEAVE_SETTING) && args_choice(args, OPT_TO) == TO_KMS)
+		return error_raisef(err, ERR_USAGE,
+		    "--leave-setting requires a destination cluster, because KMS has none of these "
+		    "settings");
 	if (args_has(args, OPT_REGION) && !args_has(args, OPT_TO))
 		return error_raisef(err, ERR_USAGE,
 		    "--region requires --to. If you specify --destination-cluster-id, omit "
@@ -182,8 +200,6 @@ static int check(const struct args *args, struct error *err)
 	int rc = read_filter(args, &filter, err);
 
 	key_filter_done(&filter);
-	if (rc == 0)
-		rc = inventory_option_check(args, OPT_INVENTORY, err);
 	if (rc == 0)
 		rc = plan_check_clusters(args_text(args, OPT_SOURCE_CLUSTER_ID),
 		    args_text(args, OPT_DESTINATION_CLUSTER_ID), err);
@@ -217,7 +233,7 @@ static void show(struct command_context *context, const struct plan *plan, const
 	const struct app *app = context->app;
 	struct output output = output_begin(args, reply);
 
-	if (inventory_option_path(args, OPT_INVENTORY))
+	if (args_has(args, OPT_INVENTORY))
 		output.medium.names = &app->inventory_names;
 	else
 		output_name_clusters(&output, app->host.estate);
@@ -362,7 +378,7 @@ static int run(struct command_context *context, const struct args *args, struct 
     struct error *err)
 {
 	struct app *app = context->app;
-	const char *inventory = inventory_option_path(args, OPT_INVENTORY);
+	const char *inventory = args_text(args, OPT_INVENTORY);
 	struct plan_request request = request_of(args);
 	struct key_filter filter = KEY_FILTER_INIT;
 	struct saved_inventory saved = SAVED_INVENTORY_INIT;
@@ -377,6 +393,8 @@ static int run(struct command_context *context, const struct args *args, struct 
 	request.filter_args = args_list(args, OPT_FILTER, &request.n_filter_args);
 	request.excluded_keys = args_list(args, OPT_LEAVE_KEY, &request.n_excluded_keys);
 	request.excluded_users = args_list(args, OPT_LEAVE_USER, &request.n_excluded_users);
+	request.excluded_settings =
+	    args_list(args, OPT_LEAVE_SETTING, &request.n_excluded_settings);
 	if (rc == 0 && inventory)
 		rc = plan_from_lists(inventory, &request, &app->host.ports, &saved, &plan, err);
 	else if (rc == 0)

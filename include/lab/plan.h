@@ -103,6 +103,14 @@ enum waiver {
 /* Returns a name such as "filter", or NULL for WAIVER_NONE. */
 const char *waiver_name(enum waiver waiver);
 
+/*
+ * The source's settings that a destination cluster must also have, unless --leave-setting excludes
+ * them.
+ */
+enum protection { PROTECTION_QUORUM, PROTECTION_MFA, PROTECTION_MTLS, PROTECTIONS };
+/* Returns the setting's name in --leave-setting and in plan.json, such as "mtls". */
+const char *protection_name(enum protection protection);
+
 enum destination_kind {
 	DESTINATION_CLONE,   /* An existing clone of the source cluster. */
 	DESTINATION_CLUSTER, /* An existing cluster that is not a clone of the source. */
@@ -130,6 +138,9 @@ struct plan_request {
 	/* The arguments of --leave-user (usernames) and --leave-key (key references or labels). */
 	const char *const *excluded_users, *const *excluded_keys;
 	size_t n_excluded_users, n_excluded_keys;
+	/* The arguments of --leave-setting. See protection_name(). */
+	const char *const *excluded_settings;
+	size_t n_excluded_settings;
 	const struct config *config; /* The CloudHSM client's configuration, or NULL. */
 	/* The inventory if --inventory was specified, or NULL. */
 	const struct saved_inventory *saved;
@@ -340,6 +351,11 @@ struct plan_endpoint {
 	bool is_twin;
 	int64_t listed_at; /* When the inventory was collected, or 0 if unknown. */
 	/*
+	 * True if the source's inventory has no admin's key list. The keys of unlisted users are
+	 * then missing from the plan, and can't be told apart from keys that are newer than it.
+	 */
+	bool lacks_admin_list;
+	/*
 	 * Bit mask (enum shown_fact) of the cluster settings that are missing from the inventory.
 	 * The plan assumes default values for them.
 	 */
@@ -372,6 +388,8 @@ struct plan {
 	 */
 	char extra_hsm_zone[32];
 	bool has_runbook; /* The caller sets this if it has written the runbook. */
+	/* True for each setting that --leave-setting excludes. */
+	bool excludes[PROTECTIONS];
 
 	/*
 	 * Number of items that are missing from the saved inventory. The plan is complete only if
@@ -482,11 +500,11 @@ MUST_CHECK int plan_write_file(
 /* Returns true if the file has what plan_write_file() would write, apart from the plan's date. */
 bool plan_matches_file(const struct plan *plan, const char *path);
 /*
- * Returns true if 'script' is an unmodified copy of a script that localhsm generated. The function
- * recognizes migrate.sh, its Python modules, and the 'collect' script from earlier localhsm
- * releases.
+ * Returns true if 'script' is an unmodified copy of migrate.sh, one of its Python modules, or the
+ * 'collect' script, from any release of localhsm. 'launcher' has the contents of the migrate.sh
+ * beside the script, which records the digest of 'collect'. It is empty if there is no such file.
  */
-bool plan_is_unedited_script(const struct bytes *script);
+bool plan_is_unedited_script(const struct bytes *script, const struct bytes *launcher);
 
 /* Declares the JSON fields that plan_write_json() writes. */
 extern const struct reply_node plan_reply;

@@ -227,6 +227,7 @@ static int decide_all(struct planner *planner, struct error *err)
 		rc = plan_keys(planner, err);
 	if (rc != 0)
 		return rc;
+	plan_find_excluded_settings(planner);
 	plan_find_assumed_settings(planner);
 	plan_list_destination_keys(planner);
 	plan_find_clashes(planner);

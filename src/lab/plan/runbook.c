@@ -32,6 +32,7 @@ struct runbook {
 	/* Paths of the Python package directory, migrate.sh, and plan.json. */
 	char *package, *launcher, *plan;
 	struct runbook_file collect;
+	struct bytes old_launcher; /* The contents of migrate.sh before any file is replaced. */
 };
 
 enum file_state { FILE_ABSENT, FILE_CURRENT, FILE_UNEDITED, FILE_FOREIGN };
@@ -43,7 +44,8 @@ typedef int file_action(const struct runbook *runbook, const char *path,
  * Compares the existing file at 'path' with its intended contents. 'wanted' is NULL if the file is
  * no longer needed.
  */
-static enum file_state inspect(const char *path, const struct runbook_file *wanted)
+static enum file_state inspect(
+    const struct runbook *runbook, const char *path, const struct runbook_file *wanted)
 {
 	struct bytes text = BYTES_INIT;
 	struct error ignored = ERROR_INIT;
@@ -60,7 +62,8 @@ static enum file_state inspect(const char *path, const struct runbook_file *want
 		if (wanted && text.len == wanted->size &&
 		    memcmp(text.data, wanted->text, text.len) == 0)
 			state = FILE_CURRENT;
-		else if (S_ISREG(status.st_mode) && plan_is_unedited_script(&text))
+		else if (S_ISREG(status.st_mode) &&
+			 plan_is_unedited_script(&text, &runbook->old_launcher))
 			state = FILE_UNEDITED;
 	}
 	bytes_done(&text);
@@ -137,10 +140,10 @@ static int reject_foreign(const char *path, struct error *err)
 	    path);
 }
 
-static int check_replaceable(const struct runbook *runbook UNUSED, const char *path,
+static int check_replaceable(const struct runbook *runbook, const char *path,
     const struct runbook_file *wanted, struct error *err)
 {
-	return inspect(path, wanted) == FILE_FOREIGN ? reject_foreign(path, err) : 0;
+	return inspect(runbook, path, wanted) == FILE_FOREIGN ? reject_foreign(path, err) : 0;
 }
 
 /* Fails if writing the runbook would overwrite or delete a file that the user created or edited. */
@@ -187,7 +190,7 @@ static int write_file(const struct runbook *runbook, const char *path,
 {
 	const mode_t mode = path_within(RUNBOOK_PACKAGE, wanted->name) ? DATA_MODE : SCRIPT_MODE;
 
-	if (inspect(path, wanted) == FILE_CURRENT)
+	if (inspect(runbook, path, wanted) == FILE_CURRENT)
 		return 0;
 	return file_write(path, wanted->text, wanted->size, mode, runbook->owner, err);
 }
@@ -234,7 +237,7 @@ static int write_all(
 int runbook_write(const char *directory, const struct plan *plan, const struct file_owner *owner,
     char **saved_plan, struct error *err)
 {
-	const struct runbook runbook = {
+	struct runbook runbook = {
 	    .directory = directory,
 	    .route = plan_history_method(destination_kind_name(plan->kind)),
 	    .owner = owner,
@@ -244,17 +247,23 @@ int runbook_write(const char *directory, const struct plan *plan, const struct f
 	    .collect = {.name = RUNBOOK_COLLECT,
 		.text = (const unsigned char *)collect_sh,
 		.size = strlen(collect_sh)},
+	    .old_launcher = BYTES_INIT,
 	};
+	struct error ignored = ERROR_INIT;
 	int rc;
 
 	*saved_plan = NULL;
 	if (runbook.package && runbook.launcher && runbook.plan) {
+		if (file_read_regular(
+			runbook.launcher, SCRIPT_MAX, &runbook.old_launcher, &ignored) != 0)
+			bytes_clear(&runbook.old_launcher);
 		rc = check_directory(&runbook, err);
 		if (rc == 0)
 			rc = write_all(&runbook, plan, saved_plan, err);
 	} else {
 		rc = error_raise(err, ERR_MEMORY);
 	}
+	bytes_done(&runbook.old_launcher);
 	free(runbook.package);
 	free(runbook.launcher);
 	free(runbook.plan);

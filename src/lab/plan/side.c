@@ -184,6 +184,7 @@ static int check_listed(const struct planner *planner, struct plan_side *side, s
 	rc = inventory_from_saved(&pool, saved, listed, planner->plan->date, &cluster, err);
 	if (rc == 0) {
 		use_real_anchors(&side->cluster, &cluster);
+		side->lacks_admin_list = !cluster.saved.has_admin_list;
 		rc = check_apply(&cluster, NULL, SEVERITY_ADVICE, &side->listed_checks, err);
 	}
 	pool_done(&pool);
@@ -340,6 +341,7 @@ int plan_open_sides(struct planner *planner, struct error *err)
 	if (rc == 0)
 		rc = read_side(planner, source, err);
 	plan->source.listed_at = source->cluster.saved.saved_at;
+	plan->source.lacks_admin_list = source->lacks_admin_list;
 	plan->total_keys = source->cluster.n_keys;
 	if (rc != 0 || request->to_kms)
 		return rc;

@@ -1,4 +1,4 @@
-/* Finds the keys and users that --filter, --leave-key, and --leave-user exclude. */
+/* Finds the keys, users, and settings that --filter and the --leave options exclude. */
 #include "lab/plan/private.h"
 
 #include "base/array.h"
@@ -21,6 +21,23 @@ const char *waiver_name(enum waiver waiver)
 	    [WAIVER_FILTER] = "filter", [WAIVER_USER] = "user", [WAIVER_FINAL] = "final"};
 
 	return names[waiver];
+}
+
+const char *protection_name(enum protection protection)
+{
+	static const char *const names[PROTECTIONS] = {
+	    [PROTECTION_QUORUM] = "quorum", [PROTECTION_MFA] = "mfa", [PROTECTION_MTLS] = "mtls"};
+
+	return names[protection];
+}
+
+void plan_find_excluded_settings(struct planner *planner)
+{
+	const struct plan_request *request = planner->request;
+
+	for (enum protection i = 0; i < PROTECTIONS; i++)
+		planner->plan->excludes[i] = text_is_among_any_case(
+		    protection_name(i), request->excluded_settings, request->n_excluded_settings);
 }
 
 static const struct inventory_user *find_user(const struct plan_side *side, const char *argument)
@@ -173,6 +190,23 @@ enum waiver plan_find_waiver(const struct candidate *candidate)
 	return WAIVER_FILTER;
 }
 
+static void note_excluded_settings(struct planner *planner)
+{
+	static const char *const consequences[PROTECTIONS] = {
+	    [PROTECTION_QUORUM] = "You excluded the admins' quorum values with --leave-setting, so "
+				  "one admin might be able to change the destination alone.",
+	    [PROTECTION_MFA] = "You excluded MFA with --leave-setting, so users might be able to "
+			       "log in to the destination with only a password.",
+	    [PROTECTION_MTLS] = "You excluded mutual TLS with --leave-setting, so the destination "
+				"might accept clients that have no trusted certificate.",
+	};
+
+	for (enum protection i = 0; i < PROTECTIONS; i++) {
+		if (planner->plan->excludes[i])
+			plan_note(planner, NOTE_EXCLUSION, "%s", consequences[i]);
+	}
+}
+
 void plan_note_exclusions(struct planner *planner)
 {
 	struct name_list users = NAME_LIST_INIT, keys = NAME_LIST_INIT;
@@ -196,4 +230,5 @@ void plan_note_exclusions(struct planner *planner)
 	if (users.count > 0)
 		plan_note(planner, NOTE_EXCLUSION, "You excluded %zu %s with --leave-user: %s.",
 		    COUNTED(users.count, "user"), name_list_text(planner, &users));
+	note_excluded_settings(planner);
 }

@@ -164,7 +164,7 @@ class InventoryOption(ListsCase):
                          "name the same cluster")
         self.assertUsage(self.run_plan(named("blue", "blue"), "--source-cluster-id", "blue", "--to", "kms"),
                          CLUSTER, OTHER)
-        checked = self.estate.run("localhsm", "check", "--lists", self.save(files), "--cluster-id", "green").data
+        checked = self.estate.run("localhsm", "check", "--inventory", self.save(files), "--cluster-id", "green").data
         self.assertEqual([cluster["cluster-id"] for cluster in checked["clusters"]], [OTHER])
 
     def test_only_the_source_can_do_without_a_second_hsm(self):
@@ -202,15 +202,9 @@ class InventoryOption(ListsCase):
         self.estate.write(f"{directory}/clusters.json", intact[:200])
         self.assertRegex(error("production"), "No clusters were found.*clusters.json: .*truncated or damaged")
 
-    def test_lists_is_a_synonym_for_inventory(self):
-        saved = self.save(cluster_files([key(1, "k")]))
-        self.assertEqual(routes(self.estate.lab_command("plan", "--lists", saved, "--to", "kms").data), {"k": "kms"})
-        for words in ["plan", "--to", "kms"], ["check"]:
-            self.assertUsage(self.estate.run("localhsm", *words, "--inventory", saved, "--lists", saved), "only one")
-
     def test_ctrl_c_leaves_no_temporary_files_or_runbook(self):
         many = [key(number, f"k{number}") for number in range(1, 3000)]
-        words = ["plan", "--lists", self.save(cluster_files(many)), "--to", "kms", "--runbook", "book"]
+        words = ["plan", "--inventory", self.save(cluster_files(many)), "--to", "kms", "--runbook", "book"]
         with subprocess.Popen([self.lab.program("localhsm"), *words], cwd=self.estate.work, stdout=subprocess.PIPE,
                               stderr=subprocess.PIPE, env=self.estate.environment({"TMPDIR": self.temporary}),
                               preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL)) as process:

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Tests which files 'localhsm plan --runbook' writes, replaces, and keeps, and tests the migrate.sh launcher."""
 
+import hashlib
 import json
 import os
 import pathlib
@@ -88,7 +89,9 @@ class FilesTest(Case):
         self.plan(*TO_KMS)
         current = self.files()
         for archive_name, directory in (("version-0.3.0.tar.xz", "migration/work/first"),
-                                        ("version-0.4.0.tar.xz", "killed_create/work/move")):
+                                        ("version-0.4.0.tar.xz", "killed_create/work/move"),
+                                        ("version-0.5.0.tar.xz", "killed_create/work/move"),
+                                        ("version-0.13.2.tar.xz", "killed_create/work/move")):
             with self.subTest(archive=archive_name), tarfile.open(ROOT / "tests/released" / archive_name) as archive:
                 for name in "migrate.sh", "collect":
                     (self.book / name).write_bytes(archive.extractfile(f"{directory}/{name}").read())
@@ -97,6 +100,14 @@ class FilesTest(Case):
         shutil.copyfile(INSTALLED, self.book / "migrate.sh")
         self.plan(*TO_KMS)
         self.assertEqual(self.files()["migrate.sh"], current["migrate.sh"])
+
+    def test_an_edited_launcher_does_not_vouch_for_an_edited_collect_script(self):
+        self.plan(*TO_KMS)
+        launcher, collect = self.book / "migrate.sh", self.book / "collect"
+        digest = hashlib.sha256(collect.read_bytes()).hexdigest()
+        collect.write_bytes(b"# mine\n")
+        launcher.write_text(launcher.read_text().replace(digest, hashlib.sha256(b"# mine\n").hexdigest()))
+        self.assertIn("collect was edited", self.plan(*TO_KMS, status=1).data)
 
     def test_the_earlier_plan_is_saved_once_a_run_has_changed_something(self):
         self.plan(*TO_KMS)

@@ -189,7 +189,7 @@ class Predictions(ChangeCase):
         self.assertEqual(self.to("cluster")["destination"]["network-type"], "DUALSTACK")
         self.assertIn("DUALSTACK", said(self.to("cluster", "--hsm-type", "hsm1.medium"), "lost"))
         lists.write(self.estate.path("old"), cluster_files([], NetworkType=None))
-        plan = self.to("cluster", "--lists", "old", "--runbook", "book")
+        plan = self.to("cluster", "--inventory", "old", "--runbook", "book")
         self.assertIn("same network type as the source", said(plan, "destination"))
         self.migrate()
         self.assertEqual(self.aws("describe-clusters", "--region", "eu-west-1", "--query", "Clusters[].NetworkType"),
@@ -227,9 +227,9 @@ class InventoryPredictions(ListsCase):
                         "-keyout", "key", "-out", "crt", "-subj", "/CN=old", "-days", "20", check=True)
         certificates = {"ClusterCertificate": self.estate.read("crt").decode()}
         directory = self.save(cluster_files([key(1, "caf\ufffd")], Certificates=certificates))
-        checked = {finding["rule"] for finding in self.estate.run("localhsm", "check", "--lists",
+        checked = {finding["rule"] for finding in self.estate.run("localhsm", "check", "--inventory",
                                                                   directory).data["findings"]}
-        plan = self.estate.lab_command("plan", "--lists", directory, "--to", "cluster").data
+        plan = self.estate.lab_command("plan", "--inventory", directory, "--to", "cluster").data
         self.assertIn("certificate-expiry", checked)
         self.assertEqual(kept(plan), checked - {"missing-list"})
         self.assertTrue(plan["keys"][0]["label-inexact"])

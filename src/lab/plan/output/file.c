@@ -125,12 +125,19 @@ static bool has_valid_checksum_line(const struct bytes *script)
 	return is_valid;
 }
 
-bool plan_is_unedited_script(const struct bytes *script)
+/* Returns true if an unedited migrate.sh records the script's digest as that of 'collect'. */
+static bool is_recorded_collect(const struct bytes *script, const struct bytes *launcher)
 {
-	/*
-	 * SHA-256 digests of the released scripts that don't contain their own checksum. Whenever
-	 * you change scripts/collect, add the digest of its last released version.
-	 */
+	static const char prefix[] = "\n# SHA-256 of collect: ";
+	const char *line = strstr(bytes_text(launcher), prefix);
+
+	return line && strnlen(line + strlen(prefix), HEX_DIGEST_LEN) == HEX_DIGEST_LEN &&
+	       has_sha256(script, line + strlen(prefix)) && has_valid_checksum_line(launcher);
+}
+
+bool plan_is_unedited_script(const struct bytes *script, const struct bytes *launcher)
+{
+	/* SHA-256 digests of the scripts from the releases that wrote no checksum lines. */
 	static const char *const released[] = {
 	    /* Digests of migrate.sh and scripts/collect in version 0.2.0. */
 	    "61641fe5f179f8643fe09011c43affb89c2e6936b3f1c54278e69f19e59b3c25",
@@ -149,20 +156,8 @@ bool plan_is_unedited_script(const struct bytes *script)
 	    "b51c4064d0f48d8068d56476beae48426d99aae6f8c594cb99c66c2e5f5c388a",
 	    /* Digest of scripts/collect in version 0.4.0. */
 	    "91d9b69e93315ece201e1760db144562e8264fad41ff59095e3ccad0af43a0d6",
-	    /* Digest of scripts/collect in version 0.5.0. */
-	    "350ec73e6f0a8ceb6032c52e56bbfec849be23db062c3088654df527d9178469",
-	    /* Digest of scripts/collect in versions 0.6.0 to 0.8.0. */
-	    "868dda84cb555cf9bfae95dcd2143a6996cba54ee72b252e0d66c27eb0496030",
-	    /* Digest of scripts/collect in version 0.9.0. */
-	    "2e2b589f6e2db40ac5bcf683d71e2c3d88a7228efc20edfd71f53cb23ac0bcb4",
-	    /* Digest of scripts/collect in versions 0.10.0 and 0.11.0. */
-	    "f7dde4db7d016a3e04db72c1f5022f70e3531181f95fbe199b729b79908c8ce5",
-	    /* Digest of scripts/collect in version 0.12.0. */
-	    "74344f14041678ca6331f3cc43f77e90d1568a871483fe171ba20a21c8bae813",
-	    /* Digest of scripts/collect in versions 0.13.0 and 0.13.1. */
-	    "67cdae48c86a5cedef2662f04c8197d90fea84784a4cf5dada8bf5291ef40b82",
 	};
-	bool found = has_valid_checksum_line(script);
+	bool found = has_valid_checksum_line(script) || is_recorded_collect(script, launcher);
 
 	for (size_t i = 0; i < ARRAY_LENGTH(released) && !found; i++)
 		found = has_sha256(script, released[i]);

@@ -156,6 +156,7 @@ JSON_ROW(put_field, FIELD_COLUMNS, const struct plan_field *field)
 	X(NUMBER, "hsms", endpoint->n_hsms)                                                        \
 	IF(!(endpoint->presumed & SHOWN_QUORUM), OBJECT, "quorum-values", put_quorum,              \
 	    endpoint->quorum)                                                                      \
+	X(BOOL, "admin-listed", !endpoint->lacks_admin_list)                                       \
 	X(BOOL, "twin", endpoint->is_twin)                                                         \
 	X(NONEMPTY, "certificate-sha256", endpoint->certificate_sha256)                            \
 	IF(endpoint->is_twin, TEXTS, "presumed", EACH_PRESUMED, setting->json_name)                \
@@ -283,6 +284,8 @@ static void put_actions(struct json_writer *out, const struct plan *plan, bool o
 	    &plan->inventory_notes[i])                                                             \
 	X(LIST, "routes", EACH_IF(ROUTES, plan->by_route[i] > 0), put_route, plan, (enum route)i)  \
 	X(LIST, "keys", EACH(plan->n_keys), put_key, plan, &plan->keys[i], plan->keys[i].record)   \
+	X(TEXTS, "excluded-settings", EACH_IF(PROTECTIONS, plan->excludes[i]),                     \
+	    protection_name((enum protection)i))                                                   \
 	X(LIST, OTHER_KEYS(plan->other_keys))                                                      \
 	X(LIST, "users", EACH(plan->n_users), put_user, plan, &plan->users[i])
 JSON_ANSWER(plan_reply, plan_write_json, PLAN_COLUMNS, const struct plan *plan)
