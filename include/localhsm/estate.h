@@ -429,7 +429,7 @@ MUST_CHECK int estate_complete(struct estate *estate, enum estate_resource resou
  * and their values are:
  * - password-cost: standard or fast
  * - allow-hsm1: true or false
- * - lag: none, short, or realistic
+ * - lag: short, none, or realistic. Changing 'short' to 'none' finishes the pending operations.
  * - logs: full or changes
  * - sdk3-dialect: early or late
  * - strict: off or on

@@ -3,8 +3,9 @@
  * wait for it. The 'lag' setting (see estate_set()) determines how long the operation stays
  * pending.
  *
- * With 'lag short', a pending operation finishes by the third poll, or after at most a minute. A
- * poll is any describe call or rejected API call. Polls don't move the simulated clock.
+ * With 'lag short', which is the default, a pending operation finishes by the third poll, or after
+ * at most a minute. A poll is any describe call or rejected API call. Polls don't move the
+ * simulated clock, and don't speed up the rotation of a KMS key.
  *
  * Unless its comment says otherwise, call each function outside a transaction.
  */
@@ -21,9 +22,10 @@ struct error;
 struct estate;
 
 enum lag_setting { LAG_SETTING_UNSET, LAG_SETTING_NONE, LAG_SETTING_SHORT, LAG_SETTING_REALISTIC };
-/* Reads the 'lag' setting, inside or outside a transaction. An unset lag behaves like 'none'. */
+/* Reads the 'lag' setting, inside or outside a transaction. An unset lag behaves like 'short'. */
 MUST_CHECK int estate_lag_setting(
     struct estate *estate, enum lag_setting *setting, struct error *err);
+bool lag_is_short(enum lag_setting setting);
 
 /* With 'lag short', counts one poll for every pending operation. Otherwise, does nothing. */
 MUST_CHECK int estate_count_poll(struct estate *estate, struct error *err);

@@ -13,6 +13,7 @@
 #include "api/private.h"
 
 #include "base/bytes.h"
+#include "base/diagnostic.h"
 #include "base/error.h"
 #include "base/guess.h"
 #include "base/ports.h"
@@ -55,11 +56,16 @@ static void count_poll(struct estate *estate, const struct api_caller *caller)
 		(void)!estate_count_poll(estate, &ignored);
 }
 
+/*
+ * If the operation rejects the request, 'pending' receives the operations that were in progress at
+ * that time.
+ */
 static int run(struct estate *estate, const struct api_caller *caller,
     const struct api_operation *operation, const struct json *input, struct json **answer,
-    struct error *err)
+    struct bytes *pending, struct error *err)
 {
 	const bool is_describe = starts_with(operation->name, "Describe");
+	struct error ignored = ERROR_INIT;
 	struct json_writer writer;
 	int rc = input_check(&operation->input, input, err);
 
@@ -73,8 +79,12 @@ static int run(struct estate *estate, const struct api_caller *caller,
 	json_write_object(&writer, NULL);
 	rc = operation->run(estate, input, &writer, err);
 	/* A rejected call is a poll too, because some scripts wait by retrying. */
-	if (rc != 0 && !is_describe && error_class_of((enum error_code)rc) == CLASS_API)
+	if (rc != 0 && !is_describe && !caller->is_internal &&
+	    error_class_of((enum error_code)rc) == CLASS_API) {
+		if (err->cause != CAUSE_VALIDATION)
+			(void)!estate_list_pending(estate, pending, &ignored);
 		count_poll(estate, caller);
+	}
 	json_write_end(&writer);
 	*answer = json_writer_take(&writer);
 	if (rc == 0 && !*answer)
@@ -103,6 +113,36 @@ static void move_advice_to_hint(
 	advice = *err;
 	error_advise(err, "%s", advice.text);
 	error_replace_text(err, "");
+}
+
+/*
+ * Begins the hint with the operations in progress, and with how to wait for them. The request might
+ * have failed for another reason, so the rest of the hint stays.
+ */
+static void advise_waiting(struct estate *estate, struct bytes *pending, struct error *err)
+{
+	struct error original, ignored = ERROR_INIT;
+	enum lag_setting lag = LAG_SETTING_NONE;
+
+	if (pending->len == 0 || bytes_failed(pending))
+		return;
+	for (size_t i = 0; i < pending->len; i++) {
+		if (pending->data[i] == '\n')
+			pending->data[i] = ' ';
+	}
+	original = *err;
+	error_advise(err,
+	    "%sIf this request came too early, wait: repeat a describe call, or "
+	    "get-key-rotation-status for a rotation, until the operation has finished.",
+	    bytes_text(pending));
+	/* Under 'localhsm run', the options determine the lag. */
+	if (!diagnostic_path() && estate_lag_setting(estate, &lag, &ignored) == 0 &&
+	    lag_is_short(lag))
+		error_add_hint(err, " To turn off these delays, run 'localhsm set lag none'.");
+	if (error_advice(&original).text[0] != '\0') {
+		error_add_hint(err, " ");
+		error_add_hint_of(err, &original);
+	}
 }
 
 /*
@@ -164,6 +204,7 @@ static int call(struct estate *estate, const struct api_caller *caller,
 	    .entry = store_entry(estate_store(estate)),
 	    .fault = TRIAL_NO_FAULT};
 	struct estate *view = estate;
+	struct bytes pending = BYTES_INIT;
 	int rc = 0;
 
 	*answer = NULL;
@@ -183,7 +224,8 @@ static int call(struct estate *estate, const struct api_caller *caller,
 		rc = error_classify(
 		    err, error_raise(err, ERR_API_THROTTLED), CAUSE_KNOWN_MESSAGE, 0);
 	else
-		rc = input ? run(view, caller, operation, input, answer, err) : (int)err->code;
+		rc = input ? run(view, caller, operation, input, answer, &pending, err)
+			   : (int)err->code;
 	if (rc != 0)
 		error_fill(err, PLACEHOLDER_OPERATION, operation->name);
 	/*
@@ -196,6 +238,8 @@ static int call(struct estate *estate, const struct api_caller *caller,
 		reword_refusal(err);
 	if (rc != 0)
 		move_advice_to_hint(view, caller, err);
+	advise_waiting(view, &pending, err);
+	bytes_done(&pending);
 	record.answer = *answer;
 	if (rc == 0 || error_class_of((enum error_code)rc) == CLASS_API) {
 		trail_add(view, &record);

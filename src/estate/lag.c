@@ -39,13 +39,23 @@ int64_t estate_lag_realistic(enum lag lag)
 	return realistic[lag];
 }
 
-static int64_t short_duration(enum lag lag)
+int64_t estate_lag_short(enum lag lag)
 {
-	/* Short lag leaves out CloudHSM Classic, and rotation, which has its own delay in strict mode. */
-	if (lag == LAG_CLASSIC_SETUP || lag == LAG_CLASSIC_DELETE || lag == LAG_KMS_ROTATION)
+	/* Short lag leaves out CloudHSM Classic. */
+	if (lag == LAG_CLASSIC_SETUP || lag == LAG_CLASSIC_DELETE)
 		return 0;
 	/* AWS doesn't promise that a new HSM gets a user who is created just after CreateHsm. */
-	return lag == LAG_HSM_SNAPSHOT ? 0 : SHORT_LAG;
+	if (lag == LAG_HSM_SNAPSHOT)
+		return 0;
+	/* Polls don't speed up a rotation, so a script waits for all of this time. */
+	if (lag == LAG_KMS_ROTATION)
+		return 10 * USEC_PER_SEC;
+	return realistic[lag] < SHORT_LAG ? realistic[lag] : SHORT_LAG;
+}
+
+bool lag_is_short(enum lag_setting setting)
+{
+	return setting == LAG_SETTING_UNSET || setting == LAG_SETTING_SHORT;
 }
 
 int estate_lag_setting(struct estate *estate, enum lag_setting *setting, struct error *err)
@@ -77,12 +87,12 @@ int estate_lag(struct estate *estate, enum lag lag, int64_t *lasts, struct error
 		*lasts = realistic[lag];
 		if (!is_measured(lag) && !guess_holds_for_service(GUESS_DELAYS))
 			*lasts *= 3;
-	} else if (setting == LAG_SETTING_SHORT && !estate->whole->is_running_tasks) {
+	} else if (lag_is_short(setting) && !estate->whole->is_running_tasks) {
 		/*
 		 * What a task starts, such as a new HSM's backup or the next step of a migration,
 		 * takes no time. Otherwise, it would outlast the operation's third poll.
 		 */
-		*lasts = short_duration(lag);
+		*lasts = estate_lag_short(lag);
 	}
 	return 0;
 }

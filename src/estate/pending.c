@@ -2,6 +2,7 @@
 #include "localhsm/waits.h"
 
 #include "base/error.h"
+#include "base/time.h"
 #include "estate/private.h"
 #include "kms/kms.h"
 #include "store/rows/summary.h"
@@ -13,23 +14,36 @@
 /* The tasks that end an asynchronous operation. 'noun' is NULL for every other task. */
 static const struct operation {
 	const char *name, *noun, *progress;
+	enum lag lag;
 } operations[TASK_KINDS + 1] = {
-    [TASK_CLUSTER_CREATED] = {"CreateCluster", "Cluster", "being created"},
-    [TASK_CLUSTER_INITIALIZED] = {"InitializeCluster", "Cluster", "being initialized"},
-    [TASK_CLUSTER_ACTIVATED] = {"cluster activate", "Cluster", "being activated"},
-    [TASK_CLUSTER_DELETED] = {"DeleteCluster", "Cluster", "being deleted"},
-    [TASK_CLUSTER_MODIFIED] = {"ModifyCluster", "Cluster", "changing its HSM type"},
-    [TASK_HSM_ACTIVE] = {"CreateHsm", "HSM", "being created"},
-    [TASK_HSM_DELETED] = {"DeleteHsm", "HSM", "being deleted"},
-    [TASK_BACKUP_READY] = {"Backup creation or CopyBackupToRegion", "Backup", "being created"},
-    [TASK_KMS_KEY] = {"ReplicateKey or UpdatePrimaryRegion", "KMS key", "being created or updated"},
+    [TASK_CLUSTER_CREATED] = {"CreateCluster", "Cluster", "being created", LAG_CLUSTER_CREATE},
+    [TASK_CLUSTER_INITIALIZED] = {"InitializeCluster", "Cluster", "being initialized",
+	LAG_CLUSTER_INITIALIZE},
+    [TASK_CLUSTER_ACTIVATED] = {"cluster activate", "Cluster", "being activated",
+	LAG_CLUSTER_ACTIVATE},
+    [TASK_CLUSTER_DELETED] = {"DeleteCluster", "Cluster", "being deleted", LAG_CLUSTER_DELETE},
+    [TASK_CLUSTER_MODIFIED] = {"ModifyCluster", "Cluster", "changing its HSM type", LAG_HSM_MODIFY},
+    [TASK_HSM_ACTIVE] = {"CreateHsm", "HSM", "being created", LAG_HSM_CREATE},
+    [TASK_HSM_DELETED] = {"DeleteHsm", "HSM", "being deleted", LAG_HSM_DELETE},
+    [TASK_BACKUP_READY] = {"Backup creation or CopyBackupToRegion", "Backup", "being created",
+	LAG_BACKUP},
+    [TASK_KMS_KEY] = {"ReplicateKey or UpdatePrimaryRegion", "KMS key", "being created or updated",
+	LAG_KMS_TRANSITION},
     [TASK_KEY_STORE_READY] = {"ConnectCustomKeyStore or DisconnectCustomKeyStore", "Key store",
-	"connecting or disconnecting"},
+	"connecting or disconnecting", LAG_KEY_STORE_CONNECT},
 };
+static const struct operation rotation = {
+    "RotateKeyOnDemand", "KMS key", "being rotated", LAG_KMS_ROTATION};
 
 /* 'key' is set only for TASK_KMS_KEY. */
 typedef int visit_fn(struct estate *estate, const struct task_row *task, struct kms_key *key,
     void *context, struct error *err);
+
+/* A replica is rotated together with its primary key, which has the task. */
+static bool is_rotating(const struct kms_key *key)
+{
+	return key->on_demand_end != 0 && !key->is_replica;
+}
 
 /* A KMS key has one task for all its timed events, so only the key shows whether it is changing. */
 static int visit_key(struct estate *estate, const struct task_row *task, visit_fn *visit,
@@ -44,17 +58,22 @@ static int visit_key(struct estate *estate, const struct task_row *task, visit_f
 	rc = kms_key_of_task(estate->store, task->resource_id, &key, &found, err);
 	if (rc != 0 || !found)
 		return rc;
-	if (key.transition_end != 0)
+	if (key.transition_end != 0 || is_rotating(&key))
 		rc = visit(estate, task, &key, context, err);
 	kms_key_done(&key);
 	return rc;
 }
 
+/*
+ * No operation takes two hours, so the later tasks, such as thousands of key deletions, needn't be
+ * read. The limit is a whole hour, so that the store can cache the list.
+ */
 static int each_pending(struct estate *estate, visit_fn *visit, void *context, struct error *err)
 {
+	const int64_t by = (store_monotonic_now(estate->store) / USEC_PER_HOUR + 3) * USEC_PER_HOUR;
 	struct task_row *tasks = NULL;
 	size_t count = 0;
-	int rc = store_task_list(estate->store, &tasks, &count, err);
+	int rc = store_task_list(estate->store, by, &tasks, &count, err);
 
 	for (size_t i = 0; rc == 0 && i < count; i++) {
 		if (tasks[i].kind == TASK_KMS_KEY)
@@ -69,7 +88,8 @@ static int each_pending(struct estate *estate, visit_fn *visit, void *context, s
 static int append_line(struct estate *estate UNUSED, const struct task_row *task,
     struct kms_key *key, void *context, struct error *err)
 {
-	const struct operation *operation = &operations[task->kind];
+	const struct operation *operation =
+	    key && key->transition_end == 0 ? &rotation : &operations[task->kind];
 	struct bytes *lines = context;
 
 	bytes_append_format(lines, "%s: %s %s is still %s.\n", operation->name, operation->noun,
@@ -89,16 +109,16 @@ int estate_list_pending(struct estate *estate, struct bytes *lines, struct error
 }
 
 /*
- * Returns the due time after 'polls' more polls. An operation that began with realistic lag is
- * first cut to SHORT_LAG. The result is never in the past, because a task runs as of its
- * due time.
+ * Returns the due time after 'polls' more polls, each of which takes off a third of the operation's
+ * short lag. An operation that began with realistic lag is first cut to its short lag. The result
+ * is never in the past, because a task runs as of its due time.
  */
-static int64_t due_after_polls(struct estate *estate, int64_t due, int polls)
+static int64_t due_after_polls(struct estate *estate, enum lag lag, int64_t due, int polls)
 {
-	const int64_t now = store_monotonic_now(estate->store);
-	int64_t left = due - now < SHORT_LAG ? due - now : SHORT_LAG;
+	const int64_t now = store_monotonic_now(estate->store), duration = estate_lag_short(lag);
+	int64_t left = due - now < duration ? due - now : duration;
 
-	left -= polls * (SHORT_LAG / POLLS_TO_FINISH + 1);
+	left -= polls * (duration / POLLS_TO_FINISH + 1);
 	return left > 0 ? now + left : now;
 }
 
@@ -116,7 +136,18 @@ static int hasten_snapshot(struct estate *estate, const char *hsm_id, int polls,
 	if (rc != 0 || !found)
 		return rc;
 	return store_task_put(estate->store, TASK_HSM_SNAPSHOT, hsm_id,
-	    due_after_polls(estate, task.due, polls), err);
+	    due_after_polls(estate, LAG_HSM_CREATE, task.due, polls), err);
+}
+
+/* Storing a KMS key also reschedules its task. */
+static int hasten_key(struct estate *estate, struct kms_key *key, int polls, struct error *err)
+{
+	if (key->transition_end != 0)
+		key->transition_end =
+		    due_after_polls(estate, LAG_KMS_TRANSITION, key->transition_end, polls);
+	if (is_rotating(key) && polls == POLLS_TO_FINISH)
+		key->on_demand_end = store_monotonic_now(estate->store);
+	return kms_key_put(estate->store, key, err);
 }
 
 static int hasten(struct estate *estate, const struct task_row *task, struct kms_key *key,
@@ -125,34 +156,46 @@ static int hasten(struct estate *estate, const struct task_row *task, struct kms
 	const int *polls = context;
 	int rc;
 
-	/* Storing a KMS key also reschedules its task. */
-	if (key) {
-		key->transition_end = due_after_polls(estate, key->transition_end, *polls);
-		return kms_key_put(estate->store, key, err);
-	}
+	if (key)
+		return hasten_key(estate, key, *polls, err);
 	rc = store_task_put(estate->store, task->kind, task->resource_id,
-	    due_after_polls(estate, task->due, *polls), err);
+	    due_after_polls(estate, operations[task->kind].lag, task->due, *polls), err);
 	return rc == 0 && task->kind == TASK_HSM_ACTIVE
 		   ? hasten_snapshot(estate, task->resource_id, *polls, err)
 		   : rc;
 }
 
+/* Like each_pending(), but visits nothing unless the lag is short. */
+static int each_short(struct estate *estate, visit_fn *visit, void *context, struct error *err)
+{
+	enum lag_setting setting = LAG_SETTING_UNSET;
+	const int rc = estate_lag_setting(estate, &setting, err);
+
+	return rc == 0 && lag_is_short(setting) ? each_pending(estate, visit, context, err) : rc;
+}
+
+static int note_pending(struct estate *estate UNUSED, const struct task_row *task UNUSED,
+    struct kms_key *key UNUSED, void *has_pending, struct error *err UNUSED)
+{
+	*(bool *)has_pending = true;
+	return 0;
+}
+
 static int count_polls(struct estate *estate, int polls, struct error *err)
 {
-	struct bytes pending = BYTES_INIT;
-	enum lag_setting setting = LAG_SETTING_UNSET;
-	int rc = estate_lag_setting(estate, &setting, err);
-	bool has_pending;
+	bool has_pending = false;
+	int rc = store_begin_cached_read(estate->store, &estate->whole->polled, err);
 
+	if (rc != 0)
+		return rc;
 	/* Describe calls are frequent, so take the write lock only if an operation is pending. */
-	if (rc == 0 && setting == LAG_SETTING_SHORT)
-		rc = estate_list_pending(estate, &pending, err);
-	has_pending = pending.len > 0;
-	bytes_done(&pending);
+	(void)store_is_unchanged(estate->store, &estate->whole->polled);
+	rc = each_short(estate, note_pending, &has_pending, err);
+	store_end_read(estate->store);
 	if (rc != 0 || !has_pending)
 		return rc;
 	rc = store_begin(estate->store, STORE_NO_FLUSH, err);
-	return rc != 0 ? rc : estate_finish(estate, each_pending(estate, hasten, &polls, err), err);
+	return rc != 0 ? rc : estate_finish(estate, each_short(estate, hasten, &polls, err), err);
 }
 
 int estate_count_poll(struct estate *estate, struct error *err)
@@ -163,4 +206,11 @@ int estate_count_poll(struct estate *estate, struct error *err)
 int estate_finish_pending(struct estate *estate, struct error *err)
 {
 	return count_polls(estate, POLLS_TO_FINISH, err);
+}
+
+int estate_expedite_pending(struct estate *estate, struct error *err)
+{
+	int polls = POLLS_TO_FINISH;
+
+	return each_short(estate, hasten, &polls, err);
 }

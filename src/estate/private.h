@@ -82,6 +82,8 @@ struct estate {
 	 */
 	bool skips_lag;
 	bool is_running_tasks;
+	/* Lets a poll reuse the cached list of tasks while the estate hasn't changed. */
+	struct store_mark polled;
 	/*
 	 * Caches whether the journal is enabled. estate_journal_look() refreshes this value at the
 	 * start of a transaction.
@@ -202,8 +204,10 @@ enum lag {
 	LAG_KEY_STORE_CONNECT,
 	LAG_KEY_STORE_DISCONNECT,
 };
-/* The time that an operation takes with 'lag short' if nobody polls. */
+/* The longest time that an operation takes with 'lag short'. */
 #define SHORT_LAG (60 * USEC_PER_SEC)
+/* Returns the time that an operation takes with 'lag short' if nobody polls, in microseconds. */
+int64_t estate_lag_short(enum lag lag);
 /* Returns the estimated time that an operation takes on AWS, in microseconds. */
 int64_t estate_lag_realistic(enum lag lag);
 /* Sets *lasts to an operation's duration with the estate's 'lag' setting, in microseconds. */
@@ -214,6 +218,8 @@ MUST_CHECK int estate_lag(struct estate *estate, enum lag lag, int64_t *lasts, s
  */
 MUST_CHECK int estate_after(struct estate *estate, enum lag lag, enum task_kind kind,
     const char *resource_id, struct error *err);
+/* Like estate_finish_pending(), but must be called inside a write transaction. */
+MUST_CHECK int estate_expedite_pending(struct estate *estate, struct error *err);
 
 /*
  * These two callbacks let the store run scheduled tasks. estate_settle_all() runs all tasks that

@@ -24,7 +24,7 @@ struct setting {
 static const struct setting settings[] = {
     {.name = "password-cost", .words = {"standard", "fast"}},
     {.name = "allow-hsm1", .words = {"true", "false"}},
-    {.name = "lag", .words = {"none", "short", "realistic"}},
+    {.name = "lag", .words = {"short", "none", "realistic"}},
     {.name = "logs", .words = {"full", "changes"}},
     {.name = "sdk3-dialect", .words = {"early", "late"}},
     {.name = "strict", .words = {"off", "on"}},
@@ -102,6 +102,9 @@ int estate_set(struct estate *estate, const char *name, const char *value, struc
 		return rc;
 	if (strcmp(name, "logs") == 0 && strcmp(value, "full") == 0)
 		rc = estate_end_log_gap(estate, err);
+	/* Polls don't count without lag, so a pending operation would take all of its time. */
+	if (strcmp(name, "lag") == 0 && strcmp(value, "none") == 0)
+		rc = estate_expedite_pending(estate, err);
 	if (rc == 0)
 		rc = store_setting_set(estate->store, name, value, err);
 	return estate_finish(estate, rc, err);

@@ -24,8 +24,9 @@ DECLARED_QUORUM = os.path.join(os.path.dirname(DECLARED), "quorum.example.json")
 
 
 def fast(estate):
-    """An estate in which passwords cost little, with no cluster yet."""
+    """An estate in which passwords cost little and operations take no time, with no cluster yet."""
     estate.lab_command("set", "password-cost", "fast")
+    estate.lab_command("set", "lag", "none")
 
 
 def recipe_none(estate):

@@ -33,10 +33,11 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 const struct command command_set_lag_none = {
     .path = "set lag none",
-    .summary = "Complete control plane operations immediately (the default)",
+    .summary = "Complete control plane operations immediately",
     .description = "Makes control plane operations, such as creating an HSM, complete immediately. "
-		   "This setting doesn't speed up operations that are already in progress. To "
-		   "finish them, use 'localhsm clock advance'.\n\n"
+		   "A script that doesn't wait for them then passes here, but fails on AWS.\n\n"
+		   "If the lag was short, this command first finishes the operations that are in "
+		   "progress. If it was realistic, use 'localhsm clock advance' to finish them.\n\n"
 		   "The estate is created if it doesn't exist.",
     EXAMPLES({{"Turn the delays off", "set lag none"}}),
     SET_COMMAND("lag", "none"),
@@ -44,7 +45,7 @@ const struct command command_set_lag_none = {
 
 const struct command command_set_lag_short = {
     .path = "set lag short",
-    .summary = "Keep operations in progress briefly, to test a script's waits",
+    .summary = "Keep operations in progress briefly (the default)",
     .description =
 	"Keeps each asynchronous operation in progress until the third describe call, or for at "
 	"most a minute. A script that polls sleeps twice, and a script that doesn't wait fails, as "
@@ -52,17 +53,20 @@ const struct command command_set_lag_short = {
 	"This setting delays creating, initializing, activating, and deleting a cluster, changing "
 	"its HSM type, creating and deleting an HSM, and creating and copying a backup. In KMS, it "
 	"delays connecting and disconnecting a custom key store, replicating a key, and changing a "
-	"key's primary Region. It doesn't affect CloudHSM Classic or key rotation. A new HSM "
+	"key's primary Region. No operation takes longer than with 'lag realistic'. An on-demand "
+	"key rotation takes 10 seconds, however often you poll. The setting doesn't affect "
+	"CloudHSM Classic. A new HSM "
 	"copies the cluster at once, so it misses every user who is added while the HSM is "
 	"being created.\n\n"
-	"Every describe call and every rejected API call takes 20 seconds off all pending "
+	"Every describe call and every rejected API call takes a third of the delay off all "
+	"pending "
 	"operations. Three unrelated calls therefore hide a missing wait, and so can fewer calls "
 	"in a slow script. A script that retries only cloudhsm-cli "
 	"makes no API calls, so it waits for the whole minute.\n\n"
-	"The 'localhsm up', 'localhsm apply', and 'localhsm down' commands first finish all "
-	"pending "
-	"operations, and are never delayed. The estate is created if it doesn't exist.",
-    EXAMPLES({{"Test whether a script waits", "set lag short"}}),
+	"The 'localhsm up', 'localhsm apply', 'localhsm twin', and 'localhsm down' commands first "
+	"finish all pending operations, and are never delayed. The estate is created if it doesn't "
+	"exist.",
+    EXAMPLES({{"Restore the default setting", "set lag short"}}),
     SET_COMMAND("lag", "short"),
 };
 
@@ -79,7 +83,8 @@ const struct command command_set_lag_realistic = {
 	"HSM 49 seconds after the request. Deleting an HSM takes 120 seconds.\n"
 	"- Creating a backup takes 60 seconds.\n"
 	"- Changing a cluster's HSM type takes 30 minutes for each HSM.\n"
-	"- Replicating a KMS key or changing its primary Region takes 10 seconds.\n"
+	"- Replicating a KMS key or changing its primary Region takes 10 seconds, and rotating a "
+	"key on demand takes 60 seconds.\n"
 	"- Connecting a custom key store takes 300 seconds, and disconnecting it takes 60 "
 	"seconds.\n\n"
 	"This setting also affects clients. If an operation uses a key that isn't available on "
@@ -168,15 +173,17 @@ const struct command command_set_sdk3_dialect_late = {
 
 const struct command command_set_strict_on = {
     .path = "set strict on",
-    .summary = "Reject requests that would fail or might fail on AWS",
-    .description = "By default, localhsm accepts some requests that AWS rejects or might reject. "
-		   "In strict mode, these requests fail as they would on AWS, and the client log "
-		   "identifies strict mode as the cause. The setting also applies to sessions and "
-		   "applications that are already running.\n\n"
-		   "In strict mode, backups, new HSMs, and HSM type changes copy the contents of a "
-		   "single HSM, so they omit any users or keys that are missing from that HSM. For "
-		   "everything that strict mode changes, see localhsm-fidelity(7).\n\n"
-		   "The estate is created if it doesn't exist.",
+    .summary = "Also reject the requests that AWS might reject",
+    .description =
+	"By default, localhsm does what AWS is known to do. Strict mode adds only what AWS might "
+	"do, and AWS's empty error messages. "
+	"A doubtful request then fails, and the client log "
+	"identifies strict mode as the cause. The setting also applies to sessions and "
+	"applications that are already running.\n\n"
+	"In strict mode, backups, new HSMs, and HSM type changes copy the HSM that lacks the most, "
+	"so they omit any users or keys that are missing from that HSM. For "
+	"everything that strict mode changes, see localhsm-fidelity(7).\n\n"
+	"The estate is created if it doesn't exist.",
     EXAMPLES({
 	{"Turn on strict mode, so that localhsm rejects requests that AWS might reject",
 	    "set strict on"},
@@ -186,9 +193,9 @@ const struct command command_set_strict_on = {
 
 const struct command command_set_strict_off = {
     .path = "set strict off",
-    .summary = "Allow some requests that AWS would reject (the default)",
-    .description = "Turns off strict mode, so that localhsm accepts some requests that AWS rejects "
-		   "or might reject. Each such request is noted in the client log and in the "
+    .summary = "Accept the requests that AWS might reject (the default)",
+    .description = "Turns off strict mode, so that localhsm accepts the requests that AWS "
+		   "might reject. Each such request is noted in the client log and in the "
 		   "output of 'localhsm report'.\n\n"
 		   "The estate is created if it doesn't exist.",
     EXAMPLES({{"Turn off strict mode", "set strict off"}}),

@@ -297,7 +297,7 @@ static int read_lag(struct inventory *inventory, struct error *err)
 	char *lag = NULL;
 	int rc = store_setting_get(inventory->store, "lag", &lag, err);
 
-	inventory->has_lag = lag && strcmp(lag, "none") != 0;
+	inventory->has_lag = !lag || strcmp(lag, "none") != 0;
 	free(lag);
 	return rc;
 }

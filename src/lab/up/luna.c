@@ -9,6 +9,7 @@
 #include "localhsm/api.h"
 #include "localhsm/estate.h"
 #include "localhsm/resource.h"
+#include "localhsm/waits.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -109,8 +110,10 @@ static int set_up(
 int lab_make_luna(struct estate *estate, const struct ports *ports,
     const struct lab_luna_request *request, uint64_t *serials, struct error *err)
 {
-	int rc = estate_bundle_begin(estate, err);
+	int rc = estate_finish_pending(estate, err);
 
+	if (rc == 0)
+		rc = estate_bundle_begin(estate, err);
 	if (rc != 0)
 		return rc;
 	estate_skip_lag(estate);

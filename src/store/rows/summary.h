@@ -9,9 +9,12 @@
 #include "store/rows/audit.h"
 #include "store/rows/estate.h"
 
-/* Lists all scheduled tasks, sorted by due time. */
+/*
+ * Lists the tasks that are due at or before the time 'by', sorted by due time. The result is cached
+ * for as long as callers pass the same time.
+ */
 MUST_CHECK int store_task_list(
-    struct store *store, struct task_row **rows, size_t *count, struct error *err);
+    struct store *store, int64_t by, struct task_row **rows, size_t *count, struct error *err);
 
 /*
  * Lists up to 'most' recent audit events from all HSMs, newest first. An event is included if it

@@ -39,12 +39,13 @@ static int read_task(struct db_rows *s, struct task_row *task, bool *found, stru
 	return rc;
 }
 
-int store_task_list(struct store *store, struct task_row **rows, size_t *count, struct error *err)
+int store_task_list(
+    struct store *store, int64_t by, struct task_row **rows, size_t *count, struct error *err)
 {
 	static const struct sql_reader reader = {sizeof(struct task_row), read_row, NULL};
 	struct db_rows *s = NULL;
-	int rc =
-	    db_query(store->db, err, &s, "SELECT " TASK_COLUMNS " FROM task ORDER BY due, id", "");
+	int rc = db_query_cached(store->db, err, &s, mark_version(store, MARK_SETUP),
+	    "SELECT " TASK_COLUMNS " FROM task WHERE due <= ? ORDER BY due, id", "i", by);
 
 	return rc ? rc : sql_list(store, s, &reader, NULL, rows, count, err);
 }

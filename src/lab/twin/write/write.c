@@ -16,6 +16,7 @@
 #include "lab/up.h"
 #include "localhsm/config.h"
 #include "localhsm/key-files.h"
+#include "localhsm/waits.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -187,8 +188,10 @@ static int make_in_transaction(struct twin_builder *builder, struct error *err)
 {
 	struct bytes text = BYTES_INIT;
 	struct file_draft *config = NULL;
-	int rc = estate_bundle_begin(builder->lab->estate, err);
+	int rc = estate_finish_pending(builder->lab->estate, err);
 
+	if (rc == 0)
+		rc = estate_bundle_begin(builder->lab->estate, err);
 	if (rc != 0)
 		return rc;
 	rc = estate_bundle_end(builder->lab->estate, make_all(builder, &text, &config, err), err);
