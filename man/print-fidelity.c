@@ -3,16 +3,17 @@
  */
 #include "base/bytes.h"
 #include "base/guess.h"
-#include "base/leniency.h"
 #include "cli/man/man.h"
 #include "cli/man/text.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 
-static const bool is_doubtful[LENIENCY_COUNT] = {
-#define KNOWN(name, what, aws) false,
-#define DOUBTFUL(name, what, aws) true,
+/* The entries of leniencies.def, in order. Each row is either a program's title or a leniency. */
+static const struct {
+	const char *title, *text;
+} leniencies[] = {
+#define PROGRAM_GROUP(title) {title, NULL},
+#define DOUBTFUL(name, what, aws) {NULL, what " " aws},
 #include "base/leniencies.def"
 };
 
@@ -27,19 +28,16 @@ static const struct {
 #include "base/guesses.def"
 };
 
-static void print_leniencies(bool doubtful, const char *title, struct bytes *out)
+static void print_leniencies(struct bytes *out)
 {
-	bytes_append_format(out, ".Ss %s\n.Bl -bullet\n", title);
-	for (size_t i = 0; i < LENIENCY_COUNT; i++) {
-		const struct leniency *leniency = leniency_of((enum leniency_id)i);
-		struct bytes text = BYTES_INIT;
-
-		if (is_doubtful[i] != doubtful)
-			continue;
-		bytes_append_format(&text, "%s %s", leniency->what, leniency->aws);
-		bytes_append_text(out, ".It\n");
-		man_sentences(bytes_text(&text), out);
-		bytes_done(&text);
+	for (size_t i = 0; i < ARRAY_LENGTH(leniencies); i++) {
+		if (leniencies[i].title) {
+			bytes_append_format(out, "%s.Ss %s\n.Bl -bullet\n", i > 0 ? ".El\n" : "",
+			    leniencies[i].title);
+		} else {
+			bytes_append_text(out, ".It\n");
+			man_sentences(leniencies[i].text, out);
+		}
 	}
 	bytes_append_text(out, ".El\n");
 }
@@ -83,34 +81,27 @@ int main(void)
 	    ".Dd " MAN_DATE "\n.Dt LOCALHSM-FIDELITY 7\n" MAN_PROLOGUE_END
 	    ".Sh NAME\n.Nm localhsm-fidelity\n"
 	    ".Nd what strict mode rejects, and what localhsm guesses about AWS\n.Sh DESCRIPTION\n");
-	man_sentences("This page lists the requests that localhsm accepts but AWS rejects, and the "
-		      "guesses that localhsm makes about AWS. For error messages that might be "
-		      "worded differently on AWS, see localhsm-errors(7).",
+	man_sentences(
+	    "This page lists the requests that localhsm accepts but AWS might reject, and the "
+	    "guesses that localhsm makes about AWS. For error messages that might be "
+	    "worded differently on AWS, see localhsm-errors(7).",
 	    &page);
 	bytes_append_text(&page, ".Sh LENIENCIES\n");
 	man_sentences(
-	    "By default, localhsm accepts some requests that AWS rejects or might reject. These "
-	    "differences are called leniencies. If you make such a request, it is noted in the "
-	    "client log and in the output of 'localhsm report'. To make localhsm reject these "
-	    "requests, run 'localhsm set strict on'. The requests in the first list below are "
-	    "known to fail on AWS, according to AWS's documentation or to a public report by one "
-	    "of its users. The requests "
-	    "in the second list might fail on AWS. For those requests, 'localhsm report' also "
-	    "notes that AWS's behavior is unconfirmed.",
+	    "By default, localhsm rejects what AWS is known to reject, and accepts the following "
+	    "requests, which AWS might reject. These differences are called leniencies. If you "
+	    "make "
+	    "such a request, it is noted in the client log, in the output of 'localhsm report', "
+	    "and "
+	    "by 'localhsm run'. To make localhsm reject these requests, run 'localhsm set strict "
+	    "on'.",
 	    &page);
 	bytes_append_text(&page, ".Pp\n");
 	man_sentences(
-	    "Strict mode also changes some responses. CreateHsm chooses a random address. As on "
-	    "AWS, CreateHsm doesn't return that address (EniIp), EniIpV6, or EniId. CreateCluster "
-	    "doesn't return SecurityGroup or TagList, and DeleteCluster doesn't return TagList. By "
-	    "default, localhsm returns all of these fields, but a script for AWS must read them "
-	    "from DescribeClusters. KMS sorts keys, aliases, tags, and grants by ID or name, and "
-	    "lists the aliases of AWS managed keys even before those keys exist. Each GetKeyPolicy "
-	    "call reorders the principals. Strict mode also delays an on-demand key rotation, as "
-	    "localhsm-kms-api(7) describes.",
+	    "Strict mode also changes two kinds of response. An exception for which AWS sends no "
+	    "message has an empty message, and each GetKeyPolicy call reorders the principals.",
 	    &page);
-	print_leniencies(false, "Confirmed", &page);
-	print_leniencies(true, "Not confirmed", &page);
+	print_leniencies(&page);
 	bytes_append_text(&page, ".Sh GUESSES\n");
 	man_sentences(
 	    "Where AWS's behavior is unknown, localhsm makes an assumption, which is called a "

@@ -8,7 +8,7 @@ sed = find_program('sed')
 foreach output, row : {
   'error-codes.inc': ['base/errors.def', '(ERROR|GUESS)[(]([0-9]+), ([A-Z0-9_]+),', 'ERR_\\3 = \\2,'],
   'guess-ids.inc': ['base/guesses.def', '(RECORDED|STANDING|DOCUMENTED)[(]([A-Z0-9_]+),', 'GUESS_\\2,'],
-  'leniency-ids.inc': ['base/leniencies.def', '(KNOWN|DOUBTFUL)[(]([A-Z0-9_]+),', 'LENIENCY_\\2,'],
+  'leniency-ids.inc': ['base/leniencies.def', '(DOUBTFUL)[(]([A-Z0-9_]+),', 'LENIENCY_\\2,'],
   'placeholders.inc': ['base/placeholders.def', 'PLACEHOLDER[(]([A-Z0-9_]+),', 'PLACEHOLDER_\\1,'],
   'rule-functions.inc': ['lab/check-rules.def', 'RULE[(][A-Z0-9_]+, ([a-z0-9_]+),', 'void rule_\\1(struct checker *checker);'],
   'rule-ids.inc': ['lab/check-rules.def', 'RULE[(]([A-Z0-9_]+),', 'RULE_\\1,'],

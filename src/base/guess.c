@@ -48,8 +48,7 @@ static const char names[RECORD_SIZE][48] = {
 #define RECORDED(name, area, ...) #name,
 #define STANDING RECORDED
 #include "base/guesses.def"
-#define KNOWN(name, what, aws) GUESS_LENIENCY_MARK #name,
-#define DOUBTFUL KNOWN
+#define DOUBTFUL(name, what, aws) GUESS_LENIENCY_MARK #name,
 #include "base/leniencies.def"
 };
 

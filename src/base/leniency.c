@@ -9,8 +9,7 @@
 #include "base/guess.h"
 
 static const struct leniency leniencies[LENIENCY_COUNT] = {
-#define KNOWN(name, what, aws) {what, aws},
-#define DOUBTFUL KNOWN
+#define DOUBTFUL(name, what, aws) {what, aws},
 #include "base/leniencies.def"
 };
 

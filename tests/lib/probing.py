@@ -84,7 +84,7 @@ def reworded_row(name):
 def is_judged(kind, name):
     """Returns False for a settled message or leniency. Reports judge a guessed behavior even after it is settled."""
     if kind == "leniency":
-        return name in LENIENCIES and LENIENCIES[name].is_doubtful
+        return name in LENIENCIES
     return kind != "text" or error_row(name).startswith("GUESS")
 
 

@@ -88,7 +88,6 @@ static const struct guess_scope {
 static const struct {
 	const char *name, *what, *assumption;
 } leniencies[LENIENCY_COUNT] = {
-#define KNOWN(name, what, aws) {#name, what, NULL},
 #define DOUBTFUL(name, what, aws) {#name, what, what " " aws},
 #include "base/leniencies.def"
 };
@@ -359,10 +358,9 @@ void parity_write_guesses(struct json_writer *out, const struct parity_compariso
 			    &(struct guess){error_name(code), "text", error_text(code), -1, code});
 	}
 	for (int i = 0; i < LENIENCY_COUNT; i++) {
-		if (leniencies[i].assumption)
-			write_guess(out, comparison,
-			    &(struct guess){leniencies[i].name, "leniency",
-				leniencies[i].assumption, GUESS_COUNT + i});
+		write_guess(out, comparison,
+		    &(struct guess){
+			leniencies[i].name, "leniency", leniencies[i].assumption, GUESS_COUNT + i});
 	}
 	json_write_end(out);
 }

@@ -1,6 +1,6 @@
 /*
  * Parses the warnings that the journal stores with each command. A warning describes either a
- * guess, or a request that localhsm accepted but AWS may reject.
+ * guess, or a request that localhsm accepted but AWS might reject.
  *
  * Warnings are stored by name. Older versions stored the full text, which is displayed unchanged.
  */
@@ -9,61 +9,16 @@
 #include "base/array.h"
 #include "base/guess.h"
 #include "base/leniency.h"
-#include "base/names.h"
 
+#include <stdio.h>
 #include <string.h>
 
-/*
- * localhsm accepts some requests that AWS rejects. If the rejection hasn't been confirmed on AWS,
- * the report lists it as a guess, using the text in this table. The entries for confirmed
- * rejections are NULL.
- */
+#define NAME_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"
+
+/* The report also lists each leniency as a guess, with this text. */
 static const char *const assumption_texts[LENIENCY_COUNT] = {
-#define KNOWN(name, what, aws) NULL,
 #define DOUBTFUL(name, what, aws) what " " aws,
 #include "base/leniencies.def"
-};
-
-/*
- * Older versions stored the full text of each warning in the journal, instead of its name. These
- * hashes identify the warnings by their old text, so don't update them when a warning is reworded.
- */
-static const uint32_t old_text_hashes[] = {
-    [LENIENCY_DES3_IN_FIPS] = 0xd6864bce,
-    [LENIENCY_NEW_HSM1] = 0x1eecca7f,
-    [LENIENCY_QUORUM_TOKEN_WHILE_OFF] = 0x1bf4d07c,
-    [LENIENCY_ADMIN_TOKEN_WHILE_OFF] = 0xed996595,
-    [LENIENCY_USER_ABOVE_QUORUM] = 0x18a6fcc3,
-    [LENIENCY_ARN_PARTITION] = 0x88ab5c8d,
-    [LENIENCY_KEY_POLICY] = 0x937e81b3,
-    [LENIENCY_BORROWED_CONFIG] = 0x419e171c,
-    [LENIENCY_COPIED_CONFIG] = 0x3c52989f,
-    [LENIENCY_ADD_CLUSTER_AFTER_ADDRESS] = 0xd99f12c8,
-    [LENIENCY_JSON_ENCODING] = 0xf7af43c6,
-    [LENIENCY_JSON_LINE_BREAKS] = 0x76f97145,
-    [LENIENCY_PEM_FORM] = 0x8f149066,
-    [LENIENCY_PEM_CONTENTS] = 0xaa4f0d43,
-    [LENIENCY_SPELLING] = 0x9d8d8d8e,
-    [LENIENCY_PROGRAM_NAME] = 0x3693aa0b,
-    [LENIENCY_DOLLAR_QUOTES] = 0xdbf8ff8f,
-    [LENIENCY_SESSION_EXIT] = 0x45bee569,
-    [LENIENCY_CONFIG_OPTION] = 0x09535a49,
-    [LENIENCY_CONFIG_VARIABLE] = 0xf0402bcc,
-    [LENIENCY_KMS_GRANT_PRINCIPAL] = 0xf24f92d2,
-    [LENIENCY_KMS_DISCONNECT_AGAIN] = 0xfab1d32c,
-    [LENIENCY_ENGINE_OAEP] = 0xae889099,
-    [LENIENCY_PKCS11_SET_LABEL] = 0xa1289885,
-    [LENIENCY_PKCS11_SECRET_ENCRYPTS] = 0xc3465729,
-    [LENIENCY_PKCS11_WRAP_IV] = 0x0f03bcd8,
-    [LENIENCY_PKCS11_OAEP_LABEL] = 0x07e73a90,
-    [LENIENCY_PKCS11_KDF_WIDTH] = 0x6585b400,
-    [LENIENCY_PKCS11_KDF_FIELDS] = 0x0bfa090e,
-    [LENIENCY_PKCS11_LONG_HMAC] = 0x7237ae3d,
-    [LENIENCY_PKCS11_ED25519_UNWRAP] = 0xd1142e7f,
-    [LENIENCY_SHORT_SECRET] = 0xdaa8a1e3,
-    [LENIENCY_JCE_AVAILABILITY_OPTION] = 0x1f918820,
-    [LENIENCY_JCE_SECOND_PROVIDER] = 0x453148a1,
-    [LENIENCY_JCE_SOFTWARE_KEY] = 0x7a35da0c,
 };
 
 /*
@@ -83,17 +38,6 @@ static bool is_withdrawn(const char *line, size_t len)
 			return true;
 	}
 	return false;
-}
-
-static const struct leniency *find_by_old_text(const char *sentence, size_t len)
-{
-	const uint32_t hash = names_hash(sentence, len);
-
-	for (enum leniency_id id = 0; id < ARRAY_LENGTH(old_text_hashes); id++) {
-		if (old_text_hashes[id] == hash)
-			return leniency_of(id);
-	}
-	return NULL;
 }
 
 /*
@@ -120,17 +64,28 @@ static struct journal_line warning_from_id(int id, bool of_leniencies)
 }
 
 /*
- * Parses a warning from the journal that isn't a known warning name. Older versions of localhsm
- * stored the full text instead of a name, and newer versions may add names.
+ * Parses a warning that isn't a known name. A journal can contain a warning's full text, or the
+ * name of a leniency that this version doesn't have.
  */
-static struct journal_line warning_from_text(const char *text, size_t len, bool of_leniencies)
+static void read_stored_text(
+    const char *text, size_t len, bool of_leniencies, struct journal_line *line)
 {
 	const size_t mark = strlen(GUESS_LENIENCY_MARK);
+	const bool is_leniency = strncmp(text, GUESS_LENIENCY_MARK, mark) == 0;
 
-	if (strncmp(text, GUESS_LENIENCY_MARK, mark) != 0)
-		return (struct journal_line){of_leniencies ? NULL : text, len, NULL};
-	return (struct journal_line){of_leniencies ? text + mark : NULL, len - mark,
-	    find_by_old_text(text + mark, len - mark)};
+	*line = (struct journal_line){.text = NULL};
+	if (is_leniency != of_leniencies)
+		return;
+	line->text = is_leniency ? text + mark : text;
+	line->len = is_leniency ? len - mark : len;
+	if (!is_leniency || strspn(line->text, NAME_CHARACTERS) != line->len)
+		return;
+	(void)snprintf(line->sentence, sizeof(line->sentence),
+	    "Another version of localhsm accepted a request that AWS rejects or might reject, and "
+	    "recorded it as %.*s.",
+	    (int)line->len, line->text);
+	line->text = line->sentence;
+	line->len = strlen(line->sentence);
 }
 
 bool rehearsal_next_line(const char **at, bool of_leniencies, struct journal_line *line)
@@ -142,7 +97,7 @@ bool rehearsal_next_line(const char **at, bool of_leniencies, struct journal_lin
 		if (id >= 0)
 			*line = warning_from_id(id, of_leniencies);
 		else if (!is_withdrawn(*at, len))
-			*line = warning_from_text(*at, len, of_leniencies);
+			read_stored_text(*at, len, of_leniencies, line);
 		*at += len + ((*at)[len] == '\n');
 	}
 	return line->text != NULL;

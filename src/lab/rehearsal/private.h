@@ -85,6 +85,8 @@ struct journal_line {
 	 */
 	const struct leniency *leniency;
 	bool is_guessed_message; /* True if AWS may word the command's error message differently. */
+	char sentence[192];      /* 'text' points here if the journal has only an unknown leniency's
+				    name. */
 };
 /*
  * Reads the next warning that the journal stores for a command, and advances *at. Returns false if

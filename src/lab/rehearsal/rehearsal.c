@@ -12,14 +12,8 @@
 
 #include <string.h>
 
-/*
- * Returns true if 'usage' and 'line' describe the same warning. Older versions of localhsm may have
- * worded a warning differently, so the text is compared only if 'line->leniency' is NULL.
- */
 static bool is_same_entry(const struct guess_usage *usage, const struct journal_line *line)
 {
-	if (line->leniency)
-		return usage->leniency == line->leniency;
 	return strlen(usage->text) == line->len && memcmp(usage->text, line->text, line->len) == 0;
 }
 

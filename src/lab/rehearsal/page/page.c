@@ -19,21 +19,14 @@ static void put_leniencies(struct page *page, const struct guess_usages *lenienc
 		return;
 	page_put(page, PAGE_HEADING, "Operations that might fail on AWS");
 	page_put(page, PAGE_PARAGRAPH,
-	    "localhsm accepted the following operations, but AWS rejects them or might reject "
-	    "them. To make localhsm as strict as AWS, run 'localhsm set strict on'.");
+	    "localhsm accepted the following operations, but AWS might reject them. To make "
+	    "localhsm reject them too, run 'localhsm set strict on'.");
 	for (size_t i = 0; i < leniencies->count; i++) {
 		const struct guess_usage *usage = &leniencies->at[i];
 
 		page_say(page, "%s", usage->text);
-		/*
-		 * After the warning, explain how AWS would handle the request. Add a period first
-		 * if an older version of localhsm stored the warning, because that text has no
-		 * final period.
-		 */
 		if (usage->leniency)
-			page_say(page, "%s %s",
-			    strcmp(usage->text, usage->leniency->what) == 0 ? "" : ".",
-			    usage->leniency->aws);
+			page_say(page, " %s", usage->leniency->aws);
 		if (usage->count > 0)
 			page_say(page, " (%zu %s)", COUNTED(usage->count, "command"));
 		page_end_block(page, PAGE_ITEM);
