@@ -17,7 +17,6 @@ import shutil
 import signal
 import subprocess
 import sys
-import uuid
 
 import lab
 import sanitizers
@@ -27,6 +26,7 @@ from sharing import local_only
 BREAKER = ""
 FILE = "lab.snapshot"
 OWN = {"estate.db", "estate.db-wal", "estate.db-shm", "estate.key", "estate.lock", "estate.shared"}
+MARKER = ".made-by-localhsm-run"
 REPLACED = "was removed or replaced while it was open"
 
 
@@ -48,22 +48,24 @@ class CompareTest(LabTest):
         self.assertLessEqual(set(os.listdir(self.home)), OWN)
 
     def test_only_abandoned_copies_are_removed(self):
-        copy = os.path.join(self.home, f"snapshot-copy-{uuid.uuid4()}")
+        copy = os.path.join(self.home, "snapshot-copy-abc123")
         shutil.copytree(self.home, os.path.join(copy, "inner"))
+        open(os.path.join(copy, MARKER), "x").close()
         os.symlink(self.estate.work, os.path.join(copy, "link"))
         os.mkdir(os.path.join(self.home, "snapshot-copy-mine"))
         lock = os.open(copy, os.O_RDONLY)
         self.addCleanup(os.close, lock)
         fcntl.flock(lock, fcntl.LOCK_EX)
         self.assertTrue(self.is_equal())
-        self.assertCountEqual(os.listdir(copy), ["inner", "link"])
+        self.assertCountEqual(os.listdir(copy), ["inner", "link", MARKER])
         fcntl.flock(lock, fcntl.LOCK_UN)
         self.assertTrue(self.is_equal())
         self.assertEqual(set(os.listdir(self.home)) - OWN, {"snapshot-copy-mine"})
 
     def test_destroy_removes_an_abandoned_copy(self):
-        copy = os.path.join(self.home, f"snapshot-copy-{uuid.uuid4()}")
+        copy = os.path.join(self.home, "snapshot-copy-abc123")
         shutil.copytree(self.home, copy)
+        open(os.path.join(copy, MARKER), "x").close()
         self.estate.destroy()
         self.assertFalse(os.path.exists(copy))
 

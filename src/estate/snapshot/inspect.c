@@ -11,14 +11,7 @@
 
 #include <errno.h>
 
-/* The backslashes keep the compiler from reading the question marks and hyphens as trigraphs. */
-#define UUID_PATTERN "???????\?-???\?-???\?-???\?-????????????"
-
-static const struct scratch_kind copies = {
-    .prefix = "snapshot-copy-",
-    .of_any_user = true,
-    .unmarked_name = "snapshot-copy-" UUID_PATTERN,
-};
+static const struct scratch_kind copies = {.prefix = "snapshot-copy-", .of_any_user = true};
 
 void snapshot_remove_abandoned(const char *home)
 {
