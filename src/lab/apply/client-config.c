@@ -161,11 +161,11 @@ int apply_set_certificate_storage(const struct apply_job *job,
 	if (cluster->certificate_storage == FLAG_UNDECLARED)
 		return 0;
 	/*
-	 * If the PKCS #11 library has no configuration file, it reads cloudhsm-cli's file, so
-	 * update that file. Don't create a separate file, because the library would then miss
-	 * clusters that are added later.
+	 * If the PKCS #11 library borrows cloudhsm-cli's configuration file, update that file.
+	 * Don't create a separate file, because the library would then miss clusters that are added
+	 * later.
 	 */
-	if (!config_exists_for(CONFIG_PKCS11, client_dir))
+	if (!config_exists_for(CONFIG_PKCS11, client_dir) && config_is_shared(lab->config))
 		return set_option(job, lab->config, cluster, is_changed, err);
 	/*
 	 * The library's file might still list a deleted cluster. The command repeats this renewal
