@@ -212,6 +212,11 @@ struct wrapped_key {
 	uint64_t payload_reference, wrapping_reference;
 	unsigned char iv[WRAP_IV_LEN]; /* aes-gcm: made by the HSM, for who unwraps */
 	struct bytes data;
+	/*
+	 * The SHA-256 digest of each key's material, or of its public key if it belongs to a pair.
+	 * These fields are set only during a drill.
+	 */
+	unsigned char payload_digest[32], wrapping_digest[32];
 };
 #define WRAPPED_KEY_INIT {.data = BYTES_INIT}
 void wrapped_key_done(struct wrapped_key *wrapped);

@@ -1,6 +1,7 @@
 /* Keys leave an HSM under a wrapping key, and enter it by unwrapping: who may, and which keys. */
 #include "base/error.h"
 #include "base/guess.h"
+#include "base/ports.h"
 #include "crypto/crypto.h"
 #include "partition/key/conditions.h"
 #include "partition/key/trace.h"
@@ -153,6 +154,27 @@ static int load_both(const struct partition *partition, const struct partition_s
 			     approvals->wrapping, &keys->wrapping, err);
 }
 
+static int digest_key(const struct key_object *key, unsigned char *digest, struct error *err)
+{
+	const struct bytes *public_key = &key->public_material;
+
+	return public_key->len > 0
+		   ? crypto_sha256(public_key->data, public_key->len, digest, err)
+		   : crypto_sha256(key->material.data, key->material.len, digest, err);
+}
+
+static int wrap_loaded(const struct partition *partition, const struct wrap_parameters *parameters,
+    const struct wrap_keys *keys, struct wrapped_key *wrapped, struct error *err)
+{
+	const struct wrap_mechanism_spec *mechanism = wrap_mechanism_spec(parameters->mechanism);
+	int rc = mechanism->wrap(parameters, &keys->wrapping, &keys->payload.material, wrapped, err);
+
+	if (rc != 0 || !store_ports(partition->store)->trial)
+		return rc;
+	rc = digest_key(&keys->payload, wrapped->payload_digest, err);
+	return rc == 0 ? digest_key(&keys->wrapping, wrapped->wrapping_digest, err) : rc;
+}
+
 int partition_wrap(const struct partition *partition, const struct partition_session *session,
     const struct wrap_parameters *parameters, uint64_t payload, uint64_t wrapping,
     const struct wrap_approvals *approvals, struct wrapped_key *wrapped, struct error *err)
@@ -162,8 +184,7 @@ int partition_wrap(const struct partition *partition, const struct partition_ses
 	int rc = load_both(partition, session, mechanism, payload, wrapping, approvals, &keys, err);
 
 	if (rc == 0)
-		rc = mechanism->wrap(
-		    parameters, &keys.wrapping, &keys.payload.material, wrapped, err);
+		rc = wrap_loaded(partition, parameters, &keys, wrapped, err);
 	wrap_keys_done(&keys);
 	return rc;
 }
@@ -177,8 +198,7 @@ int partition_wrap_at_once(struct partition *partition, const struct partition_s
 	int rc = load_both(partition, session, mechanism, payload, wrapping, approvals, &keys, err);
 
 	if (rc == 0)
-		rc = mechanism->wrap(
-		    parameters, &keys.wrapping, &keys.payload.material, wrapped, err);
+		rc = wrap_loaded(partition, parameters, &keys, wrapped, err);
 	if (rc == 0)
 		rc = finish_wrap(partition, session, &keys.payload, &keys.wrapping, approvals, err);
 	wrap_keys_done(&keys);
