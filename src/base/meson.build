@@ -33,6 +33,7 @@ sources = files(
   'stray.c',
   'text.c',
   'time.c',
+  'time-zone.c',
   'utf8.c',
   'validation.c',
   'visible.c',

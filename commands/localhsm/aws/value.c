@@ -3,13 +3,13 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/time-zone.h"
 #include "base/time.h"
 #include "json/json.h"
 
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #define DIGITS "0123456789"
 #define SECONDS_MAX 253402300799LL /* The last second of the year 9999. */
@@ -90,29 +90,18 @@ static const char *skip_fraction(const char *text)
 	return *text == '.' ? text + 1 + strspn(text + 1, DIGITS) : text;
 }
 
-static bool read_zone(const char *text, long *offset)
-{
-	struct tm zone = {0};
-
-	text += strspn(text, " ");
-	*offset = 0;
-	if (*text == '\0' || strcmp(text, "UTC") == 0 || strcmp(text, "GMT") == 0)
-		return true;
-	text = strptime(text, "%z", &zone);
-	*offset = zone.tm_gmtoff;
-	return text && *text == '\0';
-}
-
 static bool read_date(const char *text, const char *format, double *seconds)
 {
 	int64_t time = 0;
 	const char *rest = time_parse(text, format, &time);
-	long offset;
+	int64_t offset = 0;
 
-	if (!rest || !read_zone(skip_fraction(rest), &offset))
+	if (rest)
+		rest = time_zone_parse(skip_fraction(rest), &offset);
+	if (!rest || *rest != '\0')
 		return false;
-	time /= USEC_PER_SEC;
-	*seconds = (double)(time - offset);
+	time = (time - offset) / USEC_PER_SEC;
+	*seconds = (double)time;
 	return true;
 }
 
