@@ -196,6 +196,17 @@ static enum home_use home_use_of(const struct command *command)
 	return command == &command_approve ? HOME_READ : HOME_MAKE;
 }
 
+/* Opening an estate for creation needs write access, so an existing estate is only opened. */
+static int open_estate(struct host *host, const struct command *command, struct error *err)
+{
+	const int rc = host_open_estate(host, false, err);
+
+	if (rc != ERR_ESTATE_MISSING || !(command->needs & MAY_CREATE_ESTATE))
+		return rc;
+	error_clear(err);
+	return host_open_estate(host, true, err);
+}
+
 int app_prepare(struct command_context *context, const struct command *command,
     const struct args *args, struct error *err)
 {
@@ -225,7 +236,7 @@ int app_prepare(struct command_context *context, const struct command *command,
 	/* A skeleton is of a call, and none is made. */
 	if (rc == 0 && (command->needs & NEEDS_ESTATE) &&
 	    !args_has_by_name(args, "generate-cli-skeleton"))
-		rc = host_open_estate(&app->host, (command->needs & MAY_CREATE_ESTATE) != 0, err);
+		rc = open_estate(&app->host, command, err);
 	if (rc != 0 && command == &command_down)
 		removal_explain_missing(err);
 	return rc;
