@@ -190,6 +190,46 @@ static int check_required_approvals(const struct declared_cluster *cluster, stru
 	return 0;
 }
 
+/*
+ * Rejects a change that would leave the 'user' service with a higher quorum value than the 'quorum'
+ * service. 'there' has the current values. A cluster that already has such values can keep them.
+ */
+static int check_quorum_order(
+    const struct declared_cluster *cluster, const unsigned there[QUORUM_VALUES], struct error *err)
+{
+	const struct place place = {.within = &cluster->place, .name = "quorum-values"};
+	const unsigned *declared = cluster->quorum;
+	const unsigned user = declared[QUORUM_USER] ? declared[QUORUM_USER] : there[QUORUM_USER];
+	const unsigned guard =
+	    declared[QUORUM_QUORUM] ? declared[QUORUM_QUORUM] : there[QUORUM_QUORUM];
+
+	if (guard <= QUORUM_OFF || user <= guard ||
+	    (user == there[QUORUM_USER] && guard == there[QUORUM_QUORUM]))
+		return 0;
+	return place_refuse(&place, err,
+	    "the quorum value for the 'user' service would be %u, but it can't exceed the value "
+	    "for "
+	    "the 'quorum' service, which would be %u. Specify both values, and lower the first or "
+	    "raise the second",
+	    user, guard);
+}
+
+/*
+ * Checks the quorum values before any cluster or HSM is created. A new clone starts with the values
+ * of its source. A cluster without HSMs is checked only when it has one, which shows its values.
+ */
+static int check_planned_quorum(
+    const struct lab_plan *plan, const struct declared_cluster *cluster, struct error *err)
+{
+	const struct declared_cluster *origin = cluster;
+
+	while (!origin->is_there && origin->source != PLAN_NONE)
+		origin = &plan->clusters[origin->source];
+	if (origin->is_there && origin->topology.n_hsms == 0)
+		return 0;
+	return check_quorum_order(cluster, origin->quorum_there, err);
+}
+
 /* Explains a failed connection. The client's own error names neither the cluster nor a cause. */
 static int explain_disconnection(const struct declared_cluster *cluster, struct error *err)
 {
@@ -252,6 +292,8 @@ int apply_find_contents(
 		return rc;
 	apply_skip_blocked_repairs(job, cluster);
 	rc = apply_check_outage(lab, cluster, err);
+	if (rc == 0)
+		rc = check_quorum_order(cluster, cluster->quorum_there, err);
 	return rc == 0 ? check_required_approvals(cluster, err) : rc;
 }
 
@@ -428,6 +470,8 @@ int apply_find(const struct apply_job *job, struct error *err)
 	for (size_t i = 0; rc == 0 && i < plan->n_clusters; i++) {
 		if (!plan->clusters[i].is_there)
 			rc = check_new_cluster(plan, &plan->clusters[i], err);
+		if (rc == 0)
+			rc = check_planned_quorum(plan, &plan->clusters[i], err);
 	}
 	if (rc == 0)
 		rc = check_quotas(lab, plan, err);

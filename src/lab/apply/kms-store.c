@@ -70,10 +70,14 @@ static int call_store(struct estate *estate, const struct declared_store *store,
 	return apply_call_kms(estate, &call, response, err);
 }
 
-int apply_disconnect_store(
-    struct estate *estate, const struct declared_store *store, struct error *err)
+int apply_disconnect_store(struct estate *estate, struct declared_store *store, struct error *err)
 {
-	return call_store(estate, store, "DisconnectCustomKeyStore", NULL, err);
+	const int rc = call_store(estate, store, "DisconnectCustomKeyStore", NULL, err);
+
+	/* KMS rejects a request to disconnect a key store that is already disconnected. */
+	if (rc == 0)
+		store->is_connected = store->needs_reset = false;
+	return rc;
 }
 
 static int create(struct estate *estate, const struct declared_store *store, const char *cluster_id,
@@ -97,8 +101,8 @@ static int create(struct estate *estate, const struct declared_store *store, con
  * Tries to connect the key store. If 'password' isn't NULL, updates the key store's password first.
  * Sets 'failure' to the ConnectionErrorCode, or to an empty string if the connection succeeded.
  */
-static int try_connect(struct estate *estate, const struct declared_store *store,
-    const char *password, char failure[PLAN_KMS_NAME_SIZE], struct error *err)
+static int try_connect(struct estate *estate, struct declared_store *store, const char *password,
+    char failure[PLAN_KMS_NAME_SIZE], struct error *err)
 {
 	const struct kms_request update = {"UpdateCustomKeyStore", &store->place, "password",
 	    .texts = {{"CustomKeyStoreId", store->id}, {"KeyStorePassword", password}}};

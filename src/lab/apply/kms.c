@@ -151,7 +151,7 @@ static int ensure_key(const struct apply_job *job, struct declared_kms_key *key,
 static int close_stores(const struct apply_job *job, int rc, struct error *err)
 {
 	for (size_t i = 0; i < job->report->n_key_stores; i++) {
-		const struct declared_store *store = &job->plan->kms->stores[i];
+		struct declared_store *store = &job->plan->kms->stores[i];
 		struct error reason = ERROR_INIT;
 
 		if (store->connected || (!store->is_connected && !store->needs_reset))

@@ -43,8 +43,6 @@ struct declared_kms_key {
 	struct declared_store *store;
 	/* The field that supplied the key material, such as "material-file". */
 	const char *material_member;
-	const char
-	    *material_warning; /* NULL unless the material seems to have the wrong encoding. */
 	struct secret material;
 	/* The remaining fields are set when the key is found or created. */
 	char id[PLAN_KMS_NAME_SIZE], arn[PLAN_KMS_NAME_SIZE];
@@ -103,7 +101,7 @@ MUST_CHECK int apply_dry_run_store(struct estate *estate, const struct lab_plan 
 MUST_CHECK int apply_open_store(
     struct estate *estate, struct declared_store *store, struct error *err);
 MUST_CHECK int apply_disconnect_store(
-    struct estate *estate, const struct declared_store *store, struct error *err);
+    struct estate *estate, struct declared_store *store, struct error *err);
 
 /*
  * Creates or updates a KMS key to match its declaration, and sets key->id, key->arn, and

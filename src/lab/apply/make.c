@@ -218,9 +218,11 @@ static int ensure_user(
 	else if (user->has_other_password || user->needs_signing_key)
 		action = LAB_CHANGED;
 	/* The password of kmsuser can't be changed while KMS is logged in. */
-	if (user->has_other_password && user->store && user->store->needs_reset &&
-	    apply_disconnect_store(target->job->lab->estate, user->store, err) != 0)
-		return (int)err->code;
+	if (user->has_other_password && user->store && user->store->needs_reset) {
+		user->store->action = LAB_CHANGED;
+		if (apply_disconnect_store(target->job->lab->estate, user->store, err) != 0)
+			return (int)err->code;
+	}
 	if (user->missing_on != 0)
 		rc = create_user(target, user, err);
 	if (rc == 0 && user->has_other_password)
@@ -317,7 +319,8 @@ static int set_quorum(const struct target *target, struct error *err)
 
 	/*
 	 * The 'quorum' service controls changes to the quorum values themselves. Set its value
-	 * last, because any later change would require approval.
+	 * last, because any later change would require approval. While that value is 1, it doesn't
+	 * limit the value of the 'user' service, so every valid pair of values can be reached.
 	 */
 	for (enum quorum_service i = 0; rc == 0 && i < QUORUM_VALUES; i++) {
 		if (i != QUORUM_QUORUM)

@@ -73,7 +73,6 @@ struct declared_key {
 	uint64_t other_exponent; /* The existing key's exponent if it differs, or 0. */
 	enum key_curve curve;
 	const char *material_member; /* such as "material-file"; NULL if the key is generated */
-	const char *material_warning; /* NULL unless the material seems to have the wrong encoding */
 	struct key_material material;
 	struct declared_half
 	    halves[2]; /* the secret or private key, and the public one of a pair */
@@ -142,12 +141,6 @@ MUST_CHECK int apply_check_region(const struct place *place, const char *region,
 /* Stores a JSON boolean as an enum declared_flag. For the take function of a struct json_field. */
 bool apply_take_flag(const struct json *value, void *flag);
 
-/*
- * How to treat base64 material that looks hexadecimal. It is probably a mistake, but existing files
- * may rely on it for KMS keys, which therefore get only a warning.
- */
-enum hex_material { HEX_REJECTED, HEX_READ_AS_BASE64 };
-
 /* The fields that apply_read_material() reads, for the field table of a key. */
 #define MATERIAL_FIELDS                                                                            \
 	{"material", JSON_STRING, 0, JSON_NOWHERE},                                                \
@@ -156,12 +149,10 @@ enum hex_material { HEX_REJECTED, HEX_READ_AS_BASE64 };
 
 /*
  * read-material.c: reads a key's known material, and sets *member to the name of the field that
- * supplied it, or to NULL if the key has none. Sets *warning to a static string if the material
- * seems to have the wrong encoding. The caller frees material, even after a failure.
+ * supplied it, or to NULL if the key has none. The caller frees material, even after a failure.
  */
 MUST_CHECK int apply_read_material(const struct lab_plan *plan, const struct place *place,
-    const struct json *object, enum hex_material hex, const char **member,
-    const char **warning, struct secret *material, struct error *err);
+    const struct json *object, const char **member, struct secret *material, struct error *err);
 
 /* The index of the cluster of that name, or PLAN_NONE. */
 size_t declared_find_cluster(const struct lab_plan *plan, const char *name);

@@ -116,8 +116,8 @@ static int read_origin(const struct lab_plan *plan, const struct json *object,
     struct declared_kms_key *key, struct error *err)
 {
 	const char *store = json_string(json_member(object, "key-store"));
-	int rc = apply_read_material(plan, &key->place, object, HEX_READ_AS_BASE64,
-	    &key->material_member, &key->material_warning, &key->material, err);
+	int rc = apply_read_material(
+	    plan, &key->place, object, &key->material_member, &key->material, err);
 
 	if (rc != 0 || !store)
 		return rc;

@@ -8,7 +8,6 @@
 #include "base/error.h"
 #include "base/files.h"
 #include "base/stray.h"
-#include "lab/apply/kms.h"
 #include "lab/apply/network.h"
 
 #include <ctype.h>
@@ -26,8 +25,9 @@ static const char *const sources[SOURCES] = {"material", "material-env", "materi
 /*
  * Returns true if key material appears to be hexadecimal text. Test vectors are usually published
  * in that form, and reading one as base64 or as raw bytes would silently produce the wrong key. The
- * digits can be in groups, and each group can start with "0x". A value that starts with "A" and has
- * no digit 0-9 doesn't count, because "AAAA..." is valid base64 for an all-zero key.
+ * digits can be in groups that blanks, colons, or commas separate, and each group can start with
+ * "0x". A value that starts with "A" and has no digit 0-9 doesn't count, because "AAAA..." is valid
+ * base64 for an all-zero key.
  */
 static bool looks_hexadecimal(const char *text)
 {
@@ -45,33 +45,39 @@ static bool looks_hexadecimal(const char *text)
 		if (len == 0)
 			return false;
 		digits += len;
-		text += len + strspn(text + len, BLANKS);
+		text += len + strspn(text + len, BLANKS ":,");
 	}
 	return digits >= DIGITS_MIN;
 }
 
-/* Returns a warning if a file that is read as raw bytes appears to contain text, or else NULL. */
-static const char *check_file_contents(const struct secret *contents)
+static bool looks_like_base64(const char *text)
+{
+	struct bytes decoded = BYTES_INIT;
+	const bool is_base64 = bytes_from_base64(&decoded, text, strlen(text));
+
+	bytes_wipe(&decoded);
+	return is_base64;
+}
+
+/* Rejects a file that appears to encode the key, because its raw bytes would be a different key. */
+static int check_file_contents(
+    const struct place *place, const struct secret *contents, struct error *err)
 {
 	const size_t bom_len = utf8_bom_length(contents->data, contents->len);
 	const char *text = secret_text(contents) + bom_len;
 	const size_t len = contents->len - bom_len;
-	struct bytes decoded = BYTES_INIT;
-	bool is_base64;
+	bool is_hexadecimal;
 
 	if (len < DIGITS_MIN || strlen(text) != len)
-		return NULL;
-	if (looks_hexadecimal(text))
-		return "the file appears to contain hexadecimal text, but localhsm uses its raw "
-		       "bytes "
-		       "as the key. If the text encodes the key, convert the file with 'xxd -r -p'";
-	is_base64 = bytes_from_base64(&decoded, text, len);
-	bytes_wipe(&decoded);
-	if (!is_base64)
-		return NULL;
-	return "the file appears to contain base64 text, but localhsm uses its raw bytes as the "
-	       "key. "
-	       "If the text encodes the key, convert the file with 'base64 -di'";
+		return 0;
+	is_hexadecimal = looks_hexadecimal(text);
+	if (!is_hexadecimal && !looks_like_base64(text))
+		return 0;
+	return place_refuse_member(place, sources[FROM_FILE], err,
+	    "the file must contain the key's raw bytes, but it appears to contain %s text. If the "
+	    "text encodes the key, convert the file with '%s'. If the text itself is the secret, "
+	    "run 'base64 -w0' on the file, and put the output in the 'material' field instead",
+	    is_hexadecimal ? "hexadecimal" : "base64", is_hexadecimal ? "xxd -r -p" : "base64 -di");
 }
 
 static int decode(const struct place *place, const char *member, const char *text,
@@ -95,8 +101,7 @@ static int decode(const struct place *place, const char *member, const char *tex
 }
 
 static int read_source(const struct lab_plan *plan, const struct place *place,
-    enum material_source source, const char *value, enum hex_material hex, const char **warning,
-    struct secret *material, struct error *err)
+    enum material_source source, const char *value, struct secret *material, struct error *err)
 {
 	const char *text = value, *member = sources[source];
 	int rc = 0;
@@ -106,7 +111,7 @@ static int read_source(const struct lab_plan *plan, const struct place *place,
 	if (!text)
 		return place_refuse_member(
 		    place, member, err, "the environment variable %s is not set", value);
-	if (source != FROM_FILE && hex == HEX_REJECTED && looks_hexadecimal(text))
+	if (source != FROM_FILE && looks_hexadecimal(text))
 		return place_refuse_member(place, member, err,
 		    "the key material must be base64-encoded, but it appears to be hexadecimal. "
 		    "Convert it with 'xxd -r -p | base64'");
@@ -116,17 +121,11 @@ static int read_source(const struct lab_plan *plan, const struct place *place,
 		rc = place_blame(place, member, err);
 	if (rc == 0 && material->len == 0)
 		return place_refuse_member(place, member, err, "the key material is empty");
-	if (rc == 0 && source == FROM_FILE)
-		*warning = check_file_contents(material);
-	else if (rc == 0 && looks_hexadecimal(text))
-		*warning = "the key material appears to be hexadecimal, but localhsm decodes it as "
-			   "base64. If it is hexadecimal, convert it with 'xxd -r -p | base64'";
-	return rc;
+	return rc == 0 && source == FROM_FILE ? check_file_contents(place, material, err) : rc;
 }
 
 int apply_read_material(const struct lab_plan *plan, const struct place *place,
-    const struct json *object, enum hex_material hex, const char **member, const char **warning,
-    struct secret *material, struct error *err)
+    const struct json *object, const char **member, struct secret *material, struct error *err)
 {
 	enum material_source source = FROM_TEXT;
 	const char *value = NULL;
@@ -145,27 +144,19 @@ int apply_read_material(const struct lab_plan *plan, const struct place *place,
 		value = text;
 	}
 	*member = value ? sources[source] : NULL;
-	*warning = NULL;
-	return value ? read_source(plan, place, source, value, hex, warning, material, err) : 0;
-}
-
-static void report_warning(const struct place *place, const char *member, const char *warning,
-    lab_warning_fn *warn, void *context)
-{
-	struct error located = ERROR_INIT;
-
-	if (!warning)
-		return;
-	(void)place_refuse_member(place, member, &located, "%s", warning);
-	warn(context, located.text);
+	return value ? read_source(plan, place, source, value, material, err) : 0;
 }
 
 static void check_password(const struct place *place, const char *member,
     const struct secret *password, lab_warning_fn *warn, void *context)
 {
-	if (stray_is_in_password(password))
-		report_warning(
-		    place, member, stray_advise_new_password(password).text, warn, context);
+	struct error located = ERROR_INIT;
+
+	if (!stray_is_in_password(password))
+		return;
+	(void)place_refuse_member(
+	    place, member, &located, "%s", stray_advise_new_password(password).text);
+	warn(context, located.text);
 }
 
 void lab_plan_warnings(const struct lab_plan *plan, lab_warning_fn *warn, void *context)
@@ -179,17 +170,5 @@ void lab_plan_warnings(const struct lab_plan *plan, lab_warning_fn *warn, void *
 		for (size_t u = 0; u < cluster->n_users; u++)
 			check_password(&cluster->users[u].place, "password",
 			    &cluster->users[u].password, warn, context);
-		for (size_t k = 0; k < cluster->n_keys; k++) {
-			const struct declared_key *key = &cluster->keys[k];
-
-			report_warning(&key->place, key->material_member, key->material_warning,
-			    warn, context);
-		}
-	}
-	for (size_t i = 0; plan->kms && i < plan->kms->n_keys; i++) {
-		const struct declared_kms_key *key = &plan->kms->keys[i];
-
-		report_warning(
-		    &key->place, key->material_member, key->material_warning, warn, context);
 	}
 }
