@@ -5,6 +5,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+struct error;
+
 #define ACCOUNT_LEN 12
 #define ACCOUNT_SIZE (ACCOUNT_LEN + 1)
 #define ARN_PART_SIZE 64
@@ -36,12 +38,10 @@ void arn_format(
 void arn_format_iam(
     const char *region, const char *account, const char *resource, char arn[ARN_IAM_SIZE]);
 
-/*
- * Returns true if the ARN has the given Region and the matching partition. Unless strict mode is
- * on, a GovCloud ARN may also have the partition "aws", because earlier localhsm releases generated
- * such ARNs.
- */
+/* Returns true if the ARN has the given Region and the matching partition. */
 bool arn_is_in_region(const struct arn *arn, const char *region);
+/* Adds a hint to 'err' that names the partition of the ARN's Region. Returns the error's code. */
+int arn_advise_partition(const struct arn *arn, struct error *err);
 
 /* Returns true if the string is a 12-digit AWS account ID. */
 bool account_is_valid(const char *text);

@@ -49,6 +49,7 @@ sources = files(
   'kms/mac.c',
   'kms/metadata.c',
   'kms/multi-region.c',
+  'kms/page.c',
   'kms/policy.c',
   'kms/policy-condition.c',
   'kms/policy-form.c',
@@ -59,7 +60,6 @@ sources = files(
   'kms/service.c',
   'kms/shapes.c',
   'kms/sign.c',
-  'kms/sorted-list.c',
   'kms/spec.c',
   'kms/tag.c',
 )

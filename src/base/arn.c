@@ -1,7 +1,7 @@
 /* Writes and parses Amazon Resource Names. */
 #include "base/arn.h"
 
-#include "base/leniency.h"
+#include "base/error.h"
 #include "base/region.h"
 
 #include <stdio.h>
@@ -48,14 +48,15 @@ void arn_format_iam(
 
 bool arn_is_in_region(const struct arn *arn, const char *region)
 {
-	const char *partition = region_partition(region);
+	return strcmp(arn->region, region) == 0 &&
+	       strcmp(arn->partition, region_partition(region)) == 0;
+}
 
-	if (strcmp(arn->region, region) != 0)
-		return false;
-	if (strcmp(arn->partition, partition) == 0)
-		return true;
-	return strcmp(arn->partition, "aws") == 0 && strcmp(partition, "aws-us-gov") == 0 &&
-	       leniency_allows(LENIENCY_ARN_PARTITION);
+int arn_advise_partition(const struct arn *arn, struct error *err)
+{
+	error_advise(
+	    err, "ARNs in this Region begin with 'arn:%s:'.", region_partition(arn->region));
+	return (int)err->code;
 }
 
 bool account_is_valid(const char *text)

@@ -13,6 +13,7 @@
 #include <string.h>
 
 #define PATTERN "^[a-zA-Z0-9:/_-]+$"
+#define ALIASES_PER_KEY_MAX 50
 
 int kms_alias_check_name(const char *name, struct error *err)
 {
@@ -106,6 +107,24 @@ static int put(struct store *store, const char *name, const struct kms_alias *ol
 	return rc;
 }
 
+/* Follows "Aliases per KMS key" (resource-limits) in the KMS Developer Guide. */
+static int check_quota(struct store *store, const struct kms_key *key, struct error *err)
+{
+	const struct kms_query query = {
+	    .kind = KMS_ALIAS, .owner = key->number, .limit = ALIASES_PER_KEY_MAX};
+	struct kms_row *rows = NULL;
+	size_t count = 0;
+	int rc = store_kms_list(store, &query, &rows, &count, err);
+
+	kms_rows_free(rows, count);
+	if (rc != 0 || count < ALIASES_PER_KEY_MAX)
+		return rc;
+	error_raisef(
+	    err, ERR_API_LIMIT, "A KMS key can have at most %d aliases.", ALIASES_PER_KEY_MAX);
+	error_advise(err, "Delete an alias of key %s, or use another key.", key->id);
+	return ERR_API_LIMIT;
+}
+
 int kms_alias_create(
     struct store *store, const char *name, const struct kms_key *key, struct error *err)
 {
@@ -124,6 +143,8 @@ int kms_alias_create(
 	if (rc == 0 && alias.number != 0)
 		rc = error_raise_known(
 		    err, ERR_KMS_EXISTS, "An alias with the name %s already exists", alias.arn);
+	if (rc == 0)
+		rc = check_quota(store, key, err);
 	return rc == 0 ? put(store, name, &alias, key, err) : rc;
 }
 
@@ -166,6 +187,8 @@ int kms_alias_update(
 
 	if (rc == 0)
 		rc = check_same_kind(store, &alias, key, err);
+	if (rc == 0 && alias.key != key->number)
+		rc = check_quota(store, key, err);
 	return rc == 0 ? put(store, name, &alias, key, err) : rc;
 }
 
@@ -195,8 +218,8 @@ int kms_alias_list(struct store *store, const struct kms_range *range, struct km
     size_t *count, struct error *err)
 {
 	static const struct kms_reader reader = {sizeof(struct kms_alias), decode, NULL};
-	const struct kms_query query = {KMS_ALIAS, range->region, NULL, range->key, range->after,
-	    range->limit, range->after_name};
+	const struct kms_query query = {
+	    KMS_ALIAS, range->region, NULL, range->key, range->limit, range->after_name};
 	void *items = NULL;
 	int rc = kms_list(store, &query, &reader, &items, count, err);
 
@@ -210,4 +233,38 @@ int kms_alias_list(struct store *store, const struct kms_range *range, struct km
 	else
 		free(items);
 	return rc;
+}
+
+static int compare_names(const void *a, const void *b)
+{
+	return strcmp(((const struct kms_alias *)a)->name, ((const struct kms_alias *)b)->name);
+}
+
+int kms_alias_add_predefined(struct store *store, const struct kms_range *range,
+    struct kms_alias **aliases, size_t *count, struct error *err)
+{
+	const size_t n_stored = *count;
+	struct kms_alias alias = {.number = 0};
+
+	for (size_t i = 0; kms_predefined_at(i, alias.name); i++) {
+		struct kms_alias *grown;
+		int rc;
+
+		if (strcmp(alias.name, range->after_name) <= 0 ||
+		    bsearch(&alias, *aliases, n_stored, sizeof(alias), compare_names))
+			continue;
+		/* The database might have this alias too, on a later page. */
+		if (n_stored == range->limit && compare_names(&alias, *aliases + n_stored - 1) > 0)
+			continue;
+		rc = write_arn(store, range->region, alias.name, &alias, err);
+		if (rc != 0)
+			return rc;
+		grown = reallocarray(*aliases, *count + 1, sizeof(alias));
+		if (!grown)
+			return error_raise(err, ERR_MEMORY);
+		*aliases = grown;
+		grown[(*count)++] = alias;
+	}
+	qsort(*aliases, *count, sizeof(alias), compare_names);
+	return 0;
 }

@@ -57,8 +57,10 @@ static int strip_arn(struct store *store, const char *region, const char **name,
 		return error_raisef(err, ERR_API_NOT_FOUND, "Invalid arn %s", *name);
 	if (strcmp(arn.region, region) != 0)
 		return error_raise_known(err, ERR_API_NOT_FOUND, "Invalid arn %s", arn.region);
-	if (!arn_is_in_region(&arn, region))
-		return error_raisef(err, ERR_API_NOT_FOUND, "Invalid arn %s", *name);
+	if (!arn_is_in_region(&arn, region)) {
+		error_raisef(err, ERR_API_NOT_FOUND, "Invalid arn %s", *name);
+		return arn_advise_partition(&arn, err);
+	}
 	*name = arn.resource;
 	return check_account(store, region, arn.account, err);
 }

@@ -199,7 +199,7 @@ int kms_key_list(struct store *store, const struct kms_range *range, struct kms_
     size_t *count, struct error *err)
 {
 	const struct kms_query query = {
-	    KMS_KEY, range->region, NULL, 0, range->after, range->limit, range->after_name};
+	    KMS_KEY, range->region, NULL, 0, range->limit, range->after_name};
 
 	return list(store, &query, keys, count, err);
 }

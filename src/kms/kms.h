@@ -96,8 +96,8 @@ struct kms_key {
 	uint64_t rotation_days; /* Rotation period, or 0 if automatic rotation is off. */
 	int64_t next_rotation;
 	/*
-	 * Start and end of the on-demand rotation that is in progress, or 0 if there is none. If
-	 * only the start is set, the rotation is complete, but strict mode delays showing it.
+	 * Start and end of an on-demand rotation. A rotation is in progress only if the end is set.
+	 * A stored key can have the start of a rotation that is complete.
 	 */
 	int64_t on_demand_start, on_demand_end;
 	char *description; /* NULL if the description is empty. */
@@ -182,11 +182,7 @@ MUST_CHECK int kms_key_at(
 /* Selects the keys, aliases, or grants to list. By default, they are listed in creation order. */
 struct kms_range {
 	const char *region;
-	/*
-	 * 'key' selects one KMS key's aliases or grants. 'after' is the last item on the previous
-	 * page of results. Both are database row IDs, and 0 means no restriction.
-	 */
-	int64_t key, after;
+	int64_t key; /* The row ID of the KMS key that owns the aliases or grants, or 0 for any. */
 	uint64_t limit; /* The maximum number of items, or 0 for no limit. */
 	/* If not NULL, the items are sorted by ID or alias name, and start after this value. */
 	const char *after_name;
@@ -480,6 +476,12 @@ MUST_CHECK int kms_alias_resolve(struct store *store, const char *region, const 
 
 /* Lists the aliases in 'range'. The caller must free *aliases. */
 MUST_CHECK int kms_alias_list(struct store *store, const struct kms_range *range,
+    struct kms_alias **aliases, size_t *count, struct error *err);
+/*
+ * Merges the predefined aliases that have no key yet into the result of kms_alias_list(). 'range'
+ * must have a limit and an 'after_name'. The result can exceed that limit.
+ */
+MUST_CHECK int kms_alias_add_predefined(struct store *store, const struct kms_range *range,
     struct kms_alias **aliases, size_t *count, struct error *err);
 
 /* Grants (grant.c). */

@@ -97,61 +97,39 @@ static const struct api_member list_members[] = {
     {"Marker", &kms_marker, false},
 };
 
+/* A predefined alias has only a name and an ARN until its AWS managed key is created. */
 static int put_alias(struct store *store, const struct kms_alias *alias, struct json_writer *answer,
     struct error *err)
 {
 	struct kms_key key;
 	bool found = false;
-	int rc = kms_key_at(store, alias->key, &key, &found, err);
+	int rc = alias->number != 0 ? kms_key_at(store, alias->key, &key, &found, err) : 0;
 
-	if (rc == 0 && found) {
-		json_write_object(answer, NULL);
-		json_write_text(answer, "AliasName", alias->name);
-		json_write_text(answer, "AliasArn", alias->arn);
+	if (rc != 0)
+		return rc;
+	json_write_object(answer, NULL);
+	json_write_text(answer, "AliasName", alias->name);
+	json_write_text(answer, "AliasArn", alias->arn);
+	if (found) {
 		json_write_text(answer, "TargetKeyId", key.id);
 		kms_put_time(answer, "CreationDate", store, alias->created);
 		kms_put_time(answer, "LastUpdatedDate", store, alias->updated);
-		json_write_end(answer);
 		kms_key_done(&key);
 	}
-	return rc;
-}
-
-/*
- * Adds AWS's predefined aliases (alias/aws/...) to a ListAliases response, skipping those that are
- * already in the database. Only strict mode lists them, and it splits the list into pages later.
- */
-static int put_predefined(struct estate *estate, struct json_writer *answer, struct error *err)
-{
-	char name[KMS_ALIAS_MAX + 1];
-
-	for (size_t i = 0; kms_predefined_at(i, name); i++) {
-		struct kms_alias alias;
-		int rc = kms_alias_get(
-		    estate_store(estate), estate_chosen_region(estate), name, &alias, err);
-
-		if (rc != 0)
-			return rc;
-		if (alias.number != 0)
-			continue;
-		json_write_object(answer, NULL);
-		json_write_text(answer, "AliasName", name);
-		json_write_text(answer, "AliasArn", alias.arn);
-		json_write_end(answer);
-	}
+	json_write_end(answer);
 	return 0;
 }
 
 static int list_in_transaction(struct estate *estate, const struct json *input,
-    const struct kms_page *page, struct json_writer *answer, struct error *err)
+    const struct kms_sorted_page *page, struct json_writer *answer, struct error *err)
 {
 	struct kms_range range = {
-	    estate_chosen_region(estate), 0, page->after, page->limit + 1, page->after_name};
+	    estate_chosen_region(estate), .limit = page->limit + 1, .after_name = page->after};
 	const char *name = input_text(input, "KeyId");
+	struct store *store = estate_store(estate);
 	struct kms_alias *aliases = NULL;
 	struct kms_key key;
 	size_t count = 0;
-	int64_t last = 0;
 	int rc = name ? kms_find_key(estate, name, KMS_BY_ID, &key, err) : 0;
 
 	if (rc == 0 && name) {
@@ -159,40 +137,32 @@ static int list_in_transaction(struct estate *estate, const struct json *input,
 		kms_key_done(&key);
 	}
 	if (rc == 0)
-		rc = kms_alias_list(estate_store(estate), &range, &aliases, &count, err);
-	if (rc != 0)
-		return rc;
+		rc = kms_alias_list(store, &range, &aliases, &count, err);
+	if (rc == 0 && !name)
+		rc = kms_alias_add_predefined(store, &range, &aliases, &count, err);
 	json_write_array(answer, "Aliases");
 	for (size_t i = 0; i < count && i < page->limit && rc == 0; i++)
-		rc = put_alias(estate_store(estate), &aliases[i], answer, err);
-	if (count > page->limit)
-		last = aliases[page->limit - 1].number;
-	if (rc == 0 && !name && page->after_name)
-		rc = put_predefined(estate, answer, err);
+		rc = put_alias(store, &aliases[i], answer, err);
 	json_write_end(answer);
-	kms_page_end(answer, last);
+	kms_sorted_page_end(
+	    answer, rc == 0 && count > page->limit ? aliases[page->limit - 1].name : NULL);
 	free(aliases);
-	return rc;
-}
-
-static int put_aliases(struct estate *estate, const struct json *input, const struct kms_page *page,
-    struct json_writer *answer, struct error *err)
-{
-	int rc = store_begin_read(estate_store(estate), err);
-
-	if (rc != 0)
-		return rc;
-	rc = list_in_transaction(estate, input, page, answer, err);
-	store_end_read(estate_store(estate));
 	return rc;
 }
 
 static int list_aliases(
     struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
 {
-	static const struct kms_listing listing = {put_aliases, 50, "AliasName"};
+	struct kms_sorted_page page;
+	int rc = kms_sorted_page_read(input, 50, &page, err);
 
-	return kms_list_page(estate, input, &listing, answer, err);
+	if (rc == 0)
+		rc = store_begin_read(estate_store(estate), err);
+	if (rc != 0)
+		return rc;
+	rc = list_in_transaction(estate, input, &page, answer, err);
+	store_end_read(estate_store(estate));
+	return rc;
 }
 
 static const struct api_operation operations[] = {

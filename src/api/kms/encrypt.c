@@ -345,7 +345,7 @@ static int encrypt(
 
 static const struct api_member decrypt_members[] = {
     {"CiphertextBlob", &kms_ciphertext, false},
-    {"EncryptionContext", &kms_context, false},
+    {"EncryptionContext", &kms_stored_context, false},
     {"KeyId", &kms_key_name, false},
     {"EncryptionAlgorithm", &algorithm, false},
     {"Recipient", &kms_recipient, false},
@@ -380,7 +380,7 @@ static int decrypt(
 
 static const struct api_member reencrypt_members[] = {
     {"CiphertextBlob", &kms_ciphertext, false},
-    {"SourceEncryptionContext", &kms_context, false},
+    {"SourceEncryptionContext", &kms_stored_context, false},
     {"SourceKeyId", &kms_key_name, false},
     {"DestinationKeyId", &kms_key_name, true},
     {"DestinationEncryptionContext", &kms_context, false},

@@ -25,20 +25,6 @@ int kms_find_key(struct estate *estate, const char *name, enum kms_names names, 
 	return rc;
 }
 
-/* Looks up a key for a request that doesn't change it. */
-static int find_to_read(struct estate *estate, const char *name, enum kms_names names,
-    struct kms_key *key, struct error *err)
-{
-	int rc = kms_find_key(estate, name, names, key, err);
-
-	if (rc != 0)
-		return rc;
-	rc = kms_delay_rotation(estate_store(estate), key, err);
-	if (rc != 0)
-		kms_key_done(key);
-	return rc;
-}
-
 static int check_algorithm(const struct kms_key *key, const char *algorithm, struct error *err)
 {
 	if (text_is_among(algorithm, kms_algorithms(key->spec, key->usage), SIZE_MAX))
@@ -83,7 +69,7 @@ int kms_open_key(struct estate *estate, const char *name, const struct kms_use *
 
 	if (rc != 0)
 		return rc;
-	rc = find_to_read(estate, name, KMS_BY_ANY_NAME, key, err);
+	rc = kms_find_key(estate, name, KMS_BY_ANY_NAME, key, err);
 	if (rc == 0) {
 		rc = check_use(key, use, err);
 		if (rc == 0 && material && key->key_store[0] == '\0')
@@ -110,7 +96,7 @@ int kms_begin_read(struct estate *estate, const struct json *input, enum kms_nam
 
 	if (rc != 0)
 		return rc;
-	rc = find_to_read(estate, input_text(input, "KeyId"), names, key, err);
+	rc = kms_find_key(estate, input_text(input, "KeyId"), names, key, err);
 	if (rc != 0)
 		store_end_read(estate_store(estate));
 	return rc;

@@ -2,7 +2,6 @@
 #include "api/kms/private.h"
 
 #include "base/error.h"
-#include "base/leniency.h"
 #include "base/utf8.h"
 #include "base/validation.h"
 
@@ -32,13 +31,16 @@ int kms_check_principal(const char *principal, struct error *err)
 				    "|arn:aws[a-z-]*:(iam::[0-9]{12}:(root|(user|role)/"
 				    ".+)|sts::[0-9]{12}:(assumed-role|federated-user)/.+))$";
 
-	if (!principal || pattern_match(valid, principal) == 0 ||
-	    leniency_allows(LENIENCY_KMS_GRANT_PRINCIPAL))
+	if (!principal || pattern_match(valid, principal) == 0)
 		return 0;
-	if (strncmp(principal, "arn:", strlen("arn:")) == 0)
-		return error_raise_known(err, ERR_KMS_ARN, "ARN is not valid: %s", principal);
-	return error_raise_known(
-	    err, ERR_KMS_ARN, "ARN does not refer to a valid principal: %s", principal);
+	if (starts_with(principal, "arn:"))
+		error_raise_known(err, ERR_KMS_ARN, "ARN is not valid: %s", principal);
+	else
+		error_raise_known(
+		    err, ERR_KMS_ARN, "ARN does not refer to a valid principal: %s", principal);
+	error_advise(err, "Specify the ARN of an account, user, or role, such as "
+			  "arn:aws:iam::111122223333:role/app.");
+	return ERR_KMS_ARN;
 }
 
 static int check_principals(const struct json *input, struct error *err)

@@ -5,7 +5,6 @@
 #include "api/kms/private.h"
 
 #include "base/error.h"
-#include "base/leniency.h"
 #include "json/json.h"
 #include "localhsm/estate.h"
 
@@ -252,22 +251,22 @@ static int put_grant(struct store *store, const struct kms_grant *row, const str
  * Writes one page of grants. The database can't filter by principal, so filling the page can take
  * several queries.
  */
-static int put_page(struct estate *estate, const struct json *input, const struct kms_page *page,
-    int64_t owner, struct json_writer *answer, struct error *err)
+static int put_page(struct estate *estate, const struct json *input,
+    const struct kms_sorted_page *page, int64_t owner, struct json_writer *answer,
+    struct error *err)
 {
 	struct kms_range range = {
-	    estate_chosen_region(estate), owner, page->after, page->limit + 1, page->after_name};
-	char last_id[KMS_GRANT_ID_LEN + 1];
+	    estate_chosen_region(estate), owner, page->limit + 1, page->after};
+	const char *id = input_text(input, "GrantId");
+	char last_read[KMS_GRANT_ID_LEN + 1], last_listed[KMS_GRANT_ID_LEN + 1] = "";
 	size_t count = range.limit, wanted = 0;
-	int64_t last = 0;
 	int rc = 0;
 
 	json_write_array(answer, "Grants");
 	while (rc == 0 && count == range.limit && wanted <= page->limit) {
 		struct kms_grant *rows = NULL;
 
-		rc = kms_grant_list(
-		    estate_store(estate), &range, input_text(input, "GrantId"), &rows, &count, err);
+		rc = kms_grant_list(estate_store(estate), &range, id, &rows, &count, err);
 		if (rc != 0)
 			break;
 		for (size_t i = 0; i < count && wanted <= page->limit && rc == 0; i++) {
@@ -277,46 +276,36 @@ static int put_page(struct estate *estate, const struct json *input, const struc
 				rc = error_raise(err, ERR_MEMORY);
 			} else if (matches_filters(grant, input) && ++wanted <= page->limit) {
 				rc = put_grant(estate_store(estate), &rows[i], grant, answer, err);
-				last = rows[i].number;
+				memcpy(last_listed, rows[i].id, sizeof(last_listed));
 			}
-			range.after = rows[i].number;
+			memcpy(last_read, rows[i].id, sizeof(last_read));
+			range.after_name = last_read;
 			json_free(grant);
-		}
-		if (range.after_name && count > 0) {
-			memcpy(last_id, rows[count - 1].id, sizeof(last_id));
-			range.after_name = last_id;
 		}
 		kms_grants_free(rows, count);
 	}
 	json_write_end(answer);
-	kms_page_end(answer, wanted > page->limit ? last : 0);
-	return rc;
-}
-
-static int put_grants(struct estate *estate, const struct json *input, const struct kms_page *page,
-    struct json_writer *answer, struct error *err)
-{
-	const char *name = input_text(input, "KeyId");
-	struct kms_key key = {.number = 0};
-	int rc = store_begin_read(estate_store(estate), err);
-
-	if (rc != 0)
-		return rc;
-	if (name)
-		rc = kms_find_key(estate, name, KMS_BY_ID, &key, err);
-	if (rc == 0)
-		rc = put_page(estate, input, page, key.number, answer, err);
-	store_end_read(estate_store(estate));
-	kms_key_done(&key);
+	kms_sorted_page_end(answer, wanted > page->limit ? last_listed : NULL);
 	return rc;
 }
 
 static int list(
     struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
 {
-	static const struct kms_listing listing = {put_grants, 50, "GrantId"};
+	const char *name = input_text(input, "KeyId");
+	struct kms_key key = {.number = 0};
+	struct kms_sorted_page page;
+	int rc = kms_sorted_page_read(input, 50, &page, err);
 
-	return kms_list_page(estate, input, &listing, answer, err);
+	if (rc == 0)
+		rc = store_begin_read(estate_store(estate), err);
+	if (rc != 0)
+		return rc;
+	if (name)
+		rc = kms_find_key(estate, name, KMS_BY_ID, &key, err);
+	if (rc == 0)
+		rc = put_page(estate, input, &page, key.number, answer, err);
+	return kms_end_read(estate, rc, &key);
 }
 
 static int list_retirable(
@@ -387,10 +376,10 @@ static int retire(struct estate *estate, const struct json *input,
 	char token_grant_id[KMS_GRANT_ID_LEN + 1];
 	int rc;
 
-	if (name && (id || token) && !starts_with(name, "arn:") &&
-	    !leniency_allows(LENIENCY_KMS_RETIRE_BY_ID)) {
+	if (name && (id || token) && !starts_with(name, "arn:")) {
 		error_raise_known(err, ERR_API_NOT_FOUND, "Invalid arn %s", name);
-		return leniency_blame(LENIENCY_KMS_RETIRE_BY_ID, err);
+		error_advise(err, "RetireGrant needs the key's ARN, which DescribeKey returns.");
+		return ERR_API_NOT_FOUND;
 	}
 	if (!token)
 		return id && name ? remove_grant(estate, input, id, true, err)

@@ -247,33 +247,22 @@ static int read_type(
 	return 0;
 }
 
-static int refuse_second_pending(
-    const struct kms_key *key, const char *id, const char *pending_id, struct error *err)
-{
-	char arn[KMS_ARN_SIZE];
-
-	kms_arn(key, arn);
-	return error_raise_known(err, ERR_KMS_STATE,
-	    "New key material (id: %s) cannot be imported into KMS key %s, because another key "
-	    "material (id: %s) is pending rotation.",
-	    id, arn, pending_id);
-}
-
 static int check_none_pending(
     struct store *store, const struct kms_key *key, const char *id, struct error *err)
 {
 	struct kms_material pending;
+	char arn[KMS_ARN_SIZE];
 	bool found = false;
-	int rc;
+	int rc = kms_material_pending(store, key, &pending, &found, err);
 
-	/* During a delayed rotation, clients see the stored current material as pending. */
-	if (kms_rotation_is_delayed(store, key))
-		return refuse_second_pending(key, id, key->material, err);
-	rc = kms_material_pending(store, key, &pending, &found, err);
 	if (rc != 0 || !found)
 		return rc;
 	kms_material_done(&pending);
-	return refuse_second_pending(key, id, pending.id, err);
+	kms_arn(key, arn);
+	return error_raise_known(err, ERR_KMS_STATE,
+	    "New key material (id: %s) cannot be imported into KMS key %s, because another key "
+	    "material (id: %s) is pending rotation.",
+	    id, arn, pending.id);
 }
 
 static int refuse_other_id(const char *expected, struct error *err)
@@ -486,15 +475,11 @@ static int delete_material(
     struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
 {
 	const char *id = input_text(input, "KeyMaterialId");
-	struct kms_key key, shown;
+	struct kms_key key;
 	int rc = kms_begin(estate, input, KMS_ACTIONS, &key, err);
 
-	/* The default is the material that clients see as current. */
-	shown = key;
-	if (rc == 0)
-		rc = kms_delay_rotation(estate_store(estate), &shown, err);
 	if (!id)
-		id = shown.material;
+		id = key.material;
 	if (rc == 0)
 		rc = kms_check_origin(&key, KMS_ORIGIN_EXTERNAL, err);
 	if (rc == 0)

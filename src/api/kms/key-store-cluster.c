@@ -36,8 +36,13 @@ int key_store_check_hsms(struct store *store, const char *cluster, struct error 
 
 	if (rc != 0 || zones >= KMS_STORE_HSMS_MIN)
 		return rc;
-	return error_raisef(err, ERR_KMS_CLUSTER_HSMS,
-	    "Cluster %s needs active HSMs in at least %d zones.", cluster, KMS_STORE_HSMS_MIN);
+	error_raise_known(err, ERR_KMS_CLUSTER_HSMS, "%s",
+	    "CloudHSM cluster must contain active HSMs in at least two Availability Zones");
+	error_advise(err,
+	    "Add HSMs to cluster %s until it has them in two zones, and wait until they are "
+	    "ACTIVE.",
+	    cluster);
+	return ERR_KMS_CLUSTER_HSMS;
 }
 
 int key_store_find_cluster(

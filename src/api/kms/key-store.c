@@ -3,7 +3,6 @@
 
 #include "api/kms/private.h"
 #include "base/error.h"
-#include "base/leniency.h"
 #include "base/ports.h"
 #include "localhsm/api-kms.h"
 #include "localhsm/waits.h"
@@ -277,13 +276,16 @@ static int disconnect_row(
 {
 	int rc = 0;
 
-	if (row->state == KEY_STORE_DISCONNECTING ||
-	    (row->state == KEY_STORE_DISCONNECTED &&
-		!leniency_allows(LENIENCY_KMS_DISCONNECT_AGAIN)))
+	if (row->state == KEY_STORE_DISCONNECTING)
 		return refuse_state(row, err);
+	if (row->state == KEY_STORE_DISCONNECTED) {
+		rc = refuse_state(row, err);
+		error_advise(err,
+		    "Before you disconnect a key store, check its ConnectionState with "
+		    "DescribeCustomKeyStores.");
+		return rc;
+	}
 	key_store_disconnect(estate, row->id);
-	if (row->state == KEY_STORE_DISCONNECTED)
-		return 0;
 	if (row->error[0] == '\0')
 		rc = key_store_end_logins(estate, row, err);
 	row->state = KEY_STORE_DISCONNECTED;

@@ -289,11 +289,11 @@ static bool lists_own_keys(const struct json *input)
 	return !first;
 }
 
-static int put_keys(struct estate *estate, const struct json *input, const struct kms_page *page,
-    struct json_writer *answer, struct error *err)
+static int put_keys(struct estate *estate, const struct json *input,
+    const struct kms_sorted_page *page, struct json_writer *answer, struct error *err)
 {
 	const struct kms_range range = {
-	    estate_chosen_region(estate), 0, page->after, page->limit + 1, page->after_name};
+	    estate_chosen_region(estate), .limit = page->limit + 1, .after_name = page->after};
 	struct store *store = estate_store(estate);
 	struct kms_key *keys = NULL;
 	size_t count = 0;
@@ -314,7 +314,7 @@ static int put_keys(struct estate *estate, const struct json *input, const struc
 		json_write_end(answer);
 	}
 	json_write_end(answer);
-	kms_page_end(answer, count > page->limit ? keys[page->limit - 1].number : 0);
+	kms_sorted_page_end(answer, count > page->limit ? keys[page->limit - 1].id : NULL);
 	kms_keys_free(keys, count);
 	return 0;
 }
@@ -322,11 +322,13 @@ static int put_keys(struct estate *estate, const struct json *input, const struc
 static int list_keys(
     struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
 {
-	static const struct kms_listing listing = {put_keys, 100, "KeyId"};
 	static const struct api_shape owner_input = INPUT(owner_members);
-	const int rc = input_check(&owner_input, input, err);
+	struct kms_sorted_page page;
+	int rc = input_check(&owner_input, input, err);
 
-	return rc == 0 ? kms_list_page(estate, input, &listing, answer, err) : rc;
+	if (rc == 0)
+		rc = kms_sorted_page_read(input, 100, &page, err);
+	return rc == 0 ? put_keys(estate, input, &page, answer, err) : rc;
 }
 
 static const struct api_operation operations[] = {

@@ -1,10 +1,9 @@
-/* Writes the common parts of KMS responses, such as KeyMetadata and pagination markers. */
+/* Writes the common parts of KMS responses, such as KeyMetadata. */
 #include "api/kms/private.h"
 
 #include "base/error.h"
 #include "localhsm/estate.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -161,30 +160,4 @@ int kms_put_metadata(struct json_writer *answer, const char *member, struct esta
 		json_write_text(answer, "CurrentKeyMaterialId", key->material);
 	json_write_end(answer);
 	return rc;
-}
-
-int kms_page_read(
-    const struct json *input, uint64_t limit, struct kms_page *page, struct error *err)
-{
-	const char *marker = input_text(input, "Marker");
-	uint64_t given = input_number(input, "Limit");
-	char *end = NULL;
-
-	*page = (struct kms_page){.limit = given != 0 ? given : limit};
-	if (!marker)
-		return 0;
-	page->after = strtoll(marker, &end, 10);
-	return *end == '\0' && page->after > 0
-		   ? 0
-		   : error_raise_advice(err, ERR_KMS_MARKER, "Invalid marker: %s", marker);
-}
-
-void kms_page_end(struct json_writer *answer, int64_t last)
-{
-	char marker[24];
-
-	(void)snprintf(marker, sizeof(marker), "%" PRId64, last);
-	if (last != 0)
-		json_write_text(answer, "NextMarker", marker);
-	json_write_bool(answer, "Truncated", last != 0);
 }

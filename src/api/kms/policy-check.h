@@ -48,6 +48,11 @@ MUST_CHECK int policy_check_form(
  * an Allow statement and as false in a Deny statement.
  */
 bool policy_allows_change(const struct json *policy, const struct policy_request *request);
+/*
+ * Returns false if no caller in any account could call PutKeyPolicy. The policy must have passed
+ * policy_check_form().
+ */
+bool policy_allows_some_change(const struct json *policy, const struct policy_request *request);
 
 /* Pattern matching and condition evaluation (policy-condition.c). */
 

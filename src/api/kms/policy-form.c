@@ -7,10 +7,12 @@
 
 #include "base/error.h"
 #include "base/region.h"
+#include "base/text.h"
 #include "json/json-object.h"
 
 #include <string.h>
 
+#define UNIQUE_ID_MIN 16
 #define NO_PRINCIPAL "Policy contains a statement with no principal."
 #define BAD_PRINCIPAL "Policy contains a statement with one or more invalid principals."
 
@@ -21,7 +23,11 @@ static int refuse(const char *text, struct error *err)
 
 static int refuse_principal(const char *text, struct error *err)
 {
-	return error_raise_known(err, ERR_KMS_POLICY, "%s", text);
+	error_raise_known(err, ERR_KMS_POLICY, "%s", text);
+	error_advise(err,
+	    "Give each statement a principal such as {\"AWS\": ARN}, where ARN names an "
+	    "account, user, or role in the key's partition, without wildcards.");
+	return ERR_KMS_POLICY;
 }
 
 static int refuse_fault(void *context, const struct json_fault *fault)
@@ -40,13 +46,24 @@ static bool has_resource_type(const char *resource, const char *kind)
 	return strncmp(resource, kind, strlen(kind)) == 0 && resource[strlen(kind)] != '\0';
 }
 
+/* AWS replaces the ARN of a deleted role or user in a policy with its unique ID. */
+static bool is_unique_id(const char *text)
+{
+	const size_t len = strspn(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789");
+
+	return (starts_with(text, "AROA") || starts_with(text, "AIDA")) && text[len] == '\0' &&
+	       len >= UNIQUE_ID_MIN;
+}
+
 static bool is_identity(const char *text, const char *region)
 {
 	struct arn arn;
 
 	if (strcmp(text, "*") == 0 || account_is_valid(text))
 		return true;
-	if (!arn_parse(text, &arn) || strpbrk(text, "*?") || arn.region[0] != '\0' ||
+	if (!arn_parse(text, &arn))
+		return is_unique_id(text);
+	if (strpbrk(text, "*?") || arn.region[0] != '\0' ||
 	    strcmp(arn.partition, region_partition(region)) != 0 || !account_is_valid(arn.account))
 		return false;
 	if (strcmp(arn.service, "sts") == 0)

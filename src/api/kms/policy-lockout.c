@@ -70,11 +70,20 @@ static bool covers(
 			: any_matches(element, text, ignores_case);
 }
 
+static bool covers_action(const struct json *statement)
+{
+	return covers(json_member(statement, "Action"), json_member(statement, "NotAction"),
+	    "kms:PutKeyPolicy", true);
+}
+
+static bool is_allow(const struct json *statement)
+{
+	return strcmp(json_text(statement, "Effect"), "Allow") == 0;
+}
+
 static enum truth applies(const struct json *statement, const struct policy_request *request)
 {
-	if (!covers_principal(statement, request) ||
-	    !covers(json_member(statement, "Action"), json_member(statement, "NotAction"),
-		"kms:PutKeyPolicy", true) ||
+	if (!covers_principal(statement, request) || !covers_action(statement) ||
 	    !covers(json_member(statement, "Resource"), json_member(statement, "NotResource"),
 		request->key_arn, false))
 		return TRUTH_NO;
@@ -87,7 +96,7 @@ bool policy_allows_change(const struct json *policy, const struct policy_request
 	bool is_allowed = false;
 
 	for (const struct json *at = policy_first(list); at; at = policy_next(list, at)) {
-		const bool allows = strcmp(json_string(json_member(at, "Effect")), "Allow") == 0;
+		const bool allows = is_allow(at);
 		enum truth truth = applies(at, request);
 
 		if (truth == TRUTH_UNKNOWN && !guess_holds(GUESS_KMS_POLICY_CONDITIONS))
@@ -95,6 +104,53 @@ bool policy_allows_change(const struct json *policy, const struct policy_request
 		if (allows)
 			is_allowed = is_allowed || truth != TRUTH_NO;
 		else if (truth == TRUTH_YES)
+			return false;
+	}
+	return is_allowed;
+}
+
+/*
+ * Returns true if a statement can apply to a caller that isn't a service. Its resources and
+ * conditions aren't matched, because they refer to the user's real account. A statement without any
+ * resource has no effect.
+ */
+static bool can_cover_someone(const struct json *statement)
+{
+	const struct json *principals = json_member(statement, "Principal");
+
+	if (!json_member(statement, "Resource") && !json_member(statement, "NotResource"))
+		return false;
+	if (!principals || json_string(principals))
+		return true;
+	for (const struct json *kind = json_first(principals); kind; kind = json_next(kind)) {
+		if (strcmp(json_name(kind), "Service") != 0 && policy_first(kind))
+			return true;
+	}
+	return false;
+}
+
+static bool always_covers_everyone(const struct json *statement, const char *key_arn)
+{
+	const struct json *principals = json_member(statement, "Principal");
+
+	/* The only wildcard that a principal can have is "*", so only that one matches "". */
+	return any_matches(json_string(principals) ? principals : json_member(principals, "AWS"),
+		   "", false) &&
+	       any_matches(json_member(statement, "Resource"), key_arn, false) &&
+	       !json_first(json_member(statement, "Condition"));
+}
+
+bool policy_allows_some_change(const struct json *policy, const struct policy_request *request)
+{
+	const struct json *list = json_member(policy, "Statement");
+	bool is_allowed = false;
+
+	for (const struct json *at = policy_first(list); at; at = policy_next(list, at)) {
+		if (!covers_action(at))
+			continue;
+		if (is_allow(at))
+			is_allowed = is_allowed || can_cover_someone(at);
+		else if (always_covers_everyone(at, request->key_arn))
 			return false;
 	}
 	return is_allowed;

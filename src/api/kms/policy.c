@@ -42,13 +42,30 @@ static const struct api_member list_members[] = {
     {"Marker", &kms_marker, false},
 };
 
+/*
+ * AWS checks that the caller could still change the policy. The simulated caller and account are
+ * probably not the user's real ones, so only strict mode relies on them.
+ */
 static int check_lockout(
     const struct json *policy, const struct policy_request *request, struct error *err)
 {
-	if (policy_allows_change(policy, request))
+	const bool is_changeable = policy_allows_some_change(policy, request);
+
+	if (is_changeable &&
+	    (policy_allows_change(policy, request) || leniency_allows(LENIENCY_KEY_POLICY)))
 		return 0;
-	return error_raise_known(err, ERR_KMS_POLICY, "%s",
+	error_raise_known(err, ERR_KMS_POLICY, "%s",
 	    "The new key policy will not allow you to update the key policy in the future.");
+	if (is_changeable) {
+		(void)leniency_blame(LENIENCY_KEY_POLICY, err);
+		error_add_hint(err, " To simulate your own account and role, use 'localhsm set "
+				    "account-id' and 'localhsm set caller'.");
+	} else {
+		error_advise(err,
+		    "The policy lets no user or role call kms:PutKeyPolicy. Allow that "
+		    "action, or set BypassPolicyLockoutSafetyCheck.");
+	}
+	return ERR_KMS_POLICY;
 }
 
 /*
@@ -62,26 +79,32 @@ static bool is_latin1(const char *text)
 	return *text == '\0';
 }
 
-/*
- * Validates a key policy as AWS does. For compatibility with earlier localhsm releases,
- * kms_check_policy() ignores errors from this function unless the 'strict' setting is on.
- */
-static int check_as_aws(struct estate *estate, const struct json *input, const struct json *policy,
-    const struct kms_key *key, struct error *err)
+static int check_text(const char *text, struct error *err)
 {
-	const char *text = input_text(input, "Policy");
+	if (!is_latin1(text)) {
+		error_raise_known(err, ERR_API_INVALID_REQUEST, "%s",
+		    "1 validation error detected: Value at 'policy' failed to satisfy constraint: "
+		    "Member must satisfy regular expression pattern: "
+		    "[\\u0009\\u000A\\u000D\\u0020-\\u00FF]+");
+		error_advise(err,
+		    "Replace the policy's characters above U+00FF, such as typographic "
+		    "quotation marks and dashes.");
+		return ERR_API_INVALID_REQUEST;
+	}
+	if (strlen(text) <= POLICY_QUOTA)
+		return 0;
+	error_raisef(err, ERR_API_LIMIT, "The key policy is longer than %d bytes.", POLICY_QUOTA);
+	error_advise(err, "Remove whitespace from the policy, or combine its statements.");
+	return ERR_API_LIMIT;
+}
+
+static int check_document(struct estate *estate, const struct json *input,
+    const struct json *policy, const struct kms_key *key, struct error *err)
+{
 	char arn[KMS_ARN_SIZE];
 	struct policy_request request = {key->region, key->account, arn};
 	int rc;
 
-	if (!is_latin1(text))
-		return error_raise_known(err, ERR_API_INVALID_REQUEST, "%s",
-		    "1 validation error detected: Value at 'policy' failed to satisfy constraint: "
-		    "Member must satisfy regular expression pattern: "
-		    "[\\u0009\\u000A\\u000D\\u0020-\\u00FF]+");
-	if (strlen(text) > POLICY_QUOTA)
-		return error_raisef(
-		    err, ERR_API_LIMIT, "The key policy is longer than %d bytes.", POLICY_QUOTA);
 	kms_arn(key, arn);
 	arn_format_iam(key->region, key->account, "root", request.root_arn);
 	rc = estate_caller(estate, key->region, &request.caller, err);
@@ -109,14 +132,11 @@ int kms_check_policy(
 		error_advise(err, "The policy is not a valid JSON document: %s.", reason);
 		return ERR_KMS_POLICY;
 	}
-	rc = check_as_aws(estate, input, policy, key, err);
-	json_free(policy);
+	rc = check_text(text, err);
 	if (rc == 0)
-		return 0;
-	if (!leniency_allows(LENIENCY_KEY_POLICY))
-		return leniency_blame(LENIENCY_KEY_POLICY, err);
-	error_clear(err);
-	return 0;
+		rc = check_document(estate, input, policy, key, err);
+	json_free(policy);
+	return rc;
 }
 
 /*

@@ -52,6 +52,11 @@ extern const struct api_shape kms_key_name, kms_flag, kms_store_id;
 extern const struct api_shape kms_recipient;
 extern const struct api_shape kms_message, kms_message_type, kms_signature, kms_ciphertext,
     kms_plaintext, kms_context, kms_limit, kms_marker, kms_any_text, kms_description;
+/*
+ * The encryption context of an existing ciphertext. It isn't validated, because an estate can have
+ * ciphertexts whose context 'kms_context' would reject, and they must stay readable.
+ */
+extern const struct api_shape kms_stored_context;
 /* These two shapes are defined in grant-token.c. */
 extern const struct api_shape kms_grant_token, kms_grant_tokens;
 /* Request fields that all cryptographic operations accept. */
@@ -77,14 +82,6 @@ enum hash_function kms_mac_hash(enum kms_spec spec);
 /* Generates key material. For a key pair, also returns the public key. */
 MUST_CHECK int kms_generate(struct store *store, enum kms_spec spec, struct secret *material,
     struct bytes *public_key, struct error *err);
-
-/*
- * Shows a rotation that strict mode completed without lag as still in progress for a few seconds
- * (rotation.c). This changes only the copy in 'key', which the caller must not store.
- */
-MUST_CHECK int kms_delay_rotation(struct store *store, struct kms_key *key, struct error *err);
-/* Returns true if kms_delay_rotation() would show the key's stored rotation as in progress. */
-bool kms_rotation_is_delayed(struct store *store, const struct kms_key *key);
 
 /* Key lookup and transactions (find.c). */
 
@@ -148,14 +145,12 @@ void kms_put_expiry(
 MUST_CHECK int kms_put_metadata(struct json_writer *answer, const char *member,
     struct estate *estate, const struct kms_key *key, struct error *err);
 
-/*
- * Pagination state. 'after' comes from the request's Marker, which identifies the last item on the
- * previous page.
- */
+/* Pagination (page.c). */
+
+/* A page of a list that is in the order of creation. */
 struct kms_page {
 	uint64_t limit;
-	int64_t after;
-	const char *after_name; /* Replaces 'after' in a sorted list, and is NULL otherwise. */
+	int64_t after; /* Identifies the last item on the previous page, or is 0. */
 };
 /* Reads the request's Limit and Marker fields. 'limit' is the default page size. */
 MUST_CHECK int kms_page_read(
@@ -166,20 +161,15 @@ MUST_CHECK int kms_page_read(
  */
 void kms_page_end(struct json_writer *answer, int64_t last);
 
-/* Describes a list operation whose items strict mode sorts by the field 'sort_field'. */
-struct kms_listing {
-	/*
-	 * Writes a page in the order of creation, and ends it with kms_page_end(). For a sorted
-	 * list, writes at least the first 'limit' items that follow 'after_name', in any order.
-	 */
-	int (*put_page)(struct estate *estate, const struct json *input,
-	    const struct kms_page *page, struct json_writer *answer, struct error *err);
-	uint64_t default_limit;
-	const char *sort_field;
+/* A page of keys, aliases, tags, or grants. As on AWS, they are sorted by ID or name. */
+struct kms_sorted_page {
+	uint64_t limit;
+	const char *after; /* The ID or name of the last item on the previous page, or "". */
 };
-/* Writes the page that the request's Limit and Marker select. Call this outside a transaction. */
-MUST_CHECK int kms_list_page(struct estate *estate, const struct json *input,
-    const struct kms_listing *listing, struct json_writer *answer, struct error *err);
+MUST_CHECK int kms_sorted_page_read(
+    const struct json *input, uint64_t limit, struct kms_sorted_page *page, struct error *err);
+/* 'last' is the ID or name of the last item on this page, or NULL if there are no more pages. */
+void kms_sorted_page_end(struct json_writer *answer, const char *last);
 
 /*
  * Puts each list of principals in the key's policy in its next order, and replaces *policy with the
@@ -235,10 +225,7 @@ MUST_CHECK int kms_check_grant(const struct json *input, struct error *err);
 /* Checks that the key supports the grant's operations and constraints. */
 MUST_CHECK int kms_check_grant_for_key(
     const struct json *input, const struct kms_key *key, struct error *err);
-/*
- * Fails with InvalidArnException if a grant's principal is malformed and the 'strict' setting is
- * on. Does nothing if 'principal' is NULL.
- */
+/* Fails with InvalidArnException if a grant's principal is malformed. 'principal' can be NULL. */
 MUST_CHECK int kms_check_principal(const char *principal, struct error *err);
 /*
  * Fails with ValidationException if the request contains both of the fields that 'first' and
@@ -260,9 +247,8 @@ MUST_CHECK int kms_apply_declared_id(struct estate *estate, struct kms_key *key,
 /* Key policies (policy.c). */
 
 /*
- * Validates the request's Policy field, if present. The policy must always be a JSON object. The
- * other checks, such as the lockout safety check, can reject the policy only in strict mode. Only
- * the Region, account, and ID fields of 'key' need to be set.
+ * Validates the request's Policy field, if present. Only the Region, account, and ID fields of
+ * 'key' need to be set.
  */
 MUST_CHECK int kms_check_policy(
     struct estate *estate, const struct json *input, const struct kms_key *key, struct error *err);

@@ -15,7 +15,6 @@
 #define PERIOD_DEFAULT 365
 #define ON_DEMAND_MAX 25
 #define CONFLICT_MINUTES 20
-#define STRICT_DELAY (10 * USEC_PER_SEC)
 
 static const struct api_shape period = {.type = JSON_NUMBER, .min = 90, .max = 2560};
 static const struct api_member key_members[] = {{"KeyId", &kms_key_name, true}};
@@ -98,48 +97,26 @@ static int disable_rotation(struct estate *estate, const struct json *input,
 	return set_rotation(estate, input, 0, err);
 }
 
-bool kms_rotation_is_delayed(struct store *store, const struct kms_key *key)
-{
-	return key->on_demand_start != 0 && key->on_demand_end == 0 &&
-	       store_monotonic_now(store) < key->on_demand_start + STRICT_DELAY;
-}
-
-/*
- * A script on AWS can wait for OnDemandRotationStartDate to appear, and then for the new material.
- * The rotation isn't stored as pending, because localhsm 0.5.0 would drop it in a shared estate.
- */
-int kms_delay_rotation(struct store *store, struct kms_key *key, struct error *err)
-{
-	struct kms_material *materials = NULL;
-	size_t count = 0;
-	int rc;
-
-	if (!kms_rotation_is_delayed(store, key))
-		return 0;
-	key->on_demand_end = key->on_demand_start + STRICT_DELAY;
-	rc = kms_material_list(store, key, &materials, &count, err);
-	for (size_t i = 1; rc == 0 && i < count; i++) {
-		if (strcmp(materials[i].id, key->material) == 0)
-			memcpy(key->material, materials[i - 1].id, sizeof(key->material));
-	}
-	kms_materials_free(materials, count);
-	return rc;
-}
-
 /*
  * Checks that GetKeyRotationStatus can be called on the key. The operation accepts asymmetric keys
  * that KMS generated, even though they can't be rotated.
  */
 static int check_has_status(const struct kms_key *key, struct error *err)
 {
-	const bool is_imported = key->origin == KMS_ORIGIN_EXTERNAL;
+	int rc;
 
-	if (key->origin == KMS_ORIGIN_AWS_KMS ||
-	    (is_imported && key->spec == KMS_SYMMETRIC_DEFAULT) ||
-	    leniency_allows(
-		is_imported ? LENIENCY_KMS_IMPORTED_ROTATION_STATUS : LENIENCY_KMS_ROTATION_STATUS))
+	if (key->origin == KMS_ORIGIN_EXTERNAL &&
+	    (key->spec == KMS_SYMMETRIC_DEFAULT ||
+		leniency_allows(LENIENCY_KMS_IMPORTED_ROTATION_STATUS)))
 		return 0;
-	return kms_check_origin(key, KMS_ORIGIN_AWS_KMS, err);
+	if (key->origin == KMS_ORIGIN_AWS_KMS)
+		return 0;
+	rc = kms_check_origin(key, KMS_ORIGIN_AWS_KMS, err);
+	if (key->origin == KMS_ORIGIN_AWS_CLOUDHSM)
+		error_advise(err,
+		    "Keys in a custom key store can't be rotated. Skip the keys whose "
+		    "Origin is AWS_CLOUDHSM.");
+	return rc;
 }
 
 static int rotation_status(
@@ -248,8 +225,6 @@ static int rotate_on_demand(
 		rc = estate_kms_rotation_lag(estate, &duration, err);
 	if (rc == 0)
 		rc = kms_rotate_on_demand(store, &key, duration, err);
-	if (rc == 0 && duration == 0 && estate_is_strict(estate))
-		rc = store_stamp(store, 0, &key.on_demand_start, err);
 	if (rc == 0)
 		rc = kms_key_put(store, &key, err);
 	if (rc == 0)
@@ -331,13 +306,6 @@ static int list_rotations(
 	if (rc == 0) {
 		json_write_array(answer, "Rotations");
 		for (size_t i = 0; i < count && last == 0 && rc == 0; i++) {
-			/* Hide the result of a rotation that kms_delay_rotation() delays. */
-			if (i > 0 && strcmp(materials[i - 1].id, key.material) == 0) {
-				if (key.origin != KMS_ORIGIN_EXTERNAL)
-					break;
-				materials[i].rotated = 0;
-				materials[i].is_pending = true;
-			}
 			if ((materials[i].rotated == 0 && !lists_all) ||
 			    materials[i].number <= page.after)
 				continue;

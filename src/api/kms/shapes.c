@@ -2,7 +2,6 @@
 #include "api/kms/private.h"
 
 #include "base/error.h"
-#include "base/leniency.h"
 
 #include <string.h>
 
@@ -47,14 +46,23 @@ static int check_context(const struct json *context, struct error *err)
 		has_empty_value = has_empty_value || (value && value[0] == '\0');
 		size += strlen(json_name(at)) + (value ? strlen(value) : 0);
 	}
-	if ((!has_empty_value && size <= CONTEXT_MAX) || leniency_allows(LENIENCY_KMS_CONTEXT))
+	if (!has_empty_value && size <= CONTEXT_MAX)
 		return 0;
 	error_raise_known(err, ERR_API_INVALID_REQUEST, "%s", "Invalid EncryptionContext");
-	return leniency_blame(LENIENCY_KMS_CONTEXT, err);
+	if (has_empty_value)
+		error_advise(
+		    err, "Remove the pairs with empty values from the encryption context.");
+	else
+		error_advise(err,
+		    "The encryption context has %zu bytes of keys and values. Shorten it to %d "
+		    "bytes.",
+		    size, CONTEXT_MAX);
+	return ERR_API_INVALID_REQUEST;
 }
 
 const struct api_shape kms_context = {
     .type = JSON_OBJECT, .elements = &kms_any_text, .check = check_context};
+const struct api_shape kms_stored_context = {.type = JSON_OBJECT, .elements = &kms_any_text};
 
 static int refuse_recipient(const struct json *value UNUSED, struct error *err)
 {

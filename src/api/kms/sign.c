@@ -2,7 +2,6 @@
 #include "api/kms/private.h"
 
 #include "base/error.h"
-#include "base/leniency.h"
 #include "crypto/crypto.h"
 #include "localhsm/digest.h"
 
@@ -53,7 +52,6 @@ static int read_parameters(const struct json *input, const struct kms_key *key,
 	const char *type = input_text(input, "MessageType");
 	bool is_digest = type && strcmp(type, "DIGEST") == 0;
 	bool is_mu = type && strcmp(type, "EXTERNAL_MU") == 0;
-	bool is_prehashed;
 	size_t i = 0;
 
 	while (strcmp(algorithms[i].name, name) != 0)
@@ -74,16 +72,15 @@ static int read_parameters(const struct json *input, const struct kms_key *key,
 		return error_raise_known(err, ERR_API_INVALID_REQUEST,
 		    "Message type %s is incompatible with key spec %s.", type,
 		    kms_spec_names[key->spec]);
-	/*
-	 * Check the digest length. Ed25519ph hashes its input again, so any length would work. For
-	 * that algorithm, a wrong length is rejected only if the 'strict' setting is on.
-	 */
-	is_prehashed = parameters->mechanism == SIGN_ED25519PH;
-	if (message->len != digest_length(algorithms[i].hash) &&
-	    !(is_prehashed && leniency_allows(LENIENCY_KMS_ED25519_DIGEST)))
-		return error_raise_known(err, ERR_API_INVALID_REQUEST,
+	if (message->len != digest_length(algorithms[i].hash)) {
+		error_raise_known(err, ERR_API_INVALID_REQUEST,
 		    "Digest is invalid length for algorithm %s.", name);
-	if (!is_prehashed)
+		error_advise(err, "Pass a digest of %zu bytes. The message has %zu bytes.",
+		    digest_length(algorithms[i].hash), message->len);
+		return ERR_API_INVALID_REQUEST;
+	}
+	/* Ed25519ph hashes its input again. */
+	if (parameters->mechanism != SIGN_ED25519PH)
 		parameters->data_type = SIGN_DATA_HASH;
 	return 0;
 }

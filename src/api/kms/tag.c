@@ -2,7 +2,6 @@
 #include "api/kms/private.h"
 
 #include "base/error.h"
-#include "base/leniency.h"
 #include "base/utf8.h"
 #include "localhsm/estate.h"
 #include "localhsm/resource.h"
@@ -77,10 +76,12 @@ static int check_characters(const struct json *tags, struct error *err)
 	while (at && !has_invalid_character(input_text(at, "TagKey")) &&
 	       !has_invalid_character(input_text(at, "TagValue")))
 		at = json_next(at);
-	if (!at || leniency_allows(LENIENCY_KMS_TAG_CHARACTERS))
+	if (!at)
 		return 0;
 	refuse("Invalid tag", err);
-	return leniency_blame(LENIENCY_KMS_TAG_CHARACTERS, err);
+	error_advise(err, "A tag can contain only letters, digits, spaces, and the characters "
+			  "_ . : / = + - @.");
+	return ERR_API_TAG;
 }
 
 int kms_check_tags(const struct json *tags, struct error *err)
@@ -138,7 +139,7 @@ static int untag_resource(struct estate *estate, const struct json *input,
 	return kms_end(estate, rc, &key, err);
 }
 
-/* The ListResourceTags operation. Its pagination marker is an index into the list of tags. */
+/* The ListResourceTags operation. */
 
 static const struct api_member list_members[] = {
     {"KeyId", &kms_key_name, true},
@@ -146,39 +147,42 @@ static const struct api_member list_members[] = {
     {"Marker", &kms_marker, false},
 };
 
-static int put_tag_page(struct estate *estate, const struct json *input,
-    const struct kms_page *page, struct json_writer *answer, struct error *err)
+static int compare_tags(const void *a, const void *b)
 {
-	struct store *store = estate_store(estate);
-	struct tag *tags = NULL;
-	struct kms_key key;
-	size_t count = 0, end;
-	int rc = kms_begin_read(estate, input, KMS_BY_ID, &key, err);
-
-	if (rc == 0)
-		rc = kms_end_read(estate, kms_tag_list(store, &key, &tags, &count, err), &key);
-	if (rc != 0)
-		return rc;
-	end = page->after_name ? count : (size_t)page->after + page->limit;
-	json_write_array(answer, "Tags");
-	for (size_t i = (size_t)page->after; i < count && i < end; i++) {
-		json_write_object(answer, NULL);
-		json_write_text(answer, "TagKey", tags[i].key);
-		json_write_text(answer, "TagValue", tags[i].value);
-		json_write_end(answer);
-	}
-	json_write_end(answer);
-	kms_page_end(answer, count > end ? (int64_t)end : 0);
-	free(tags);
-	return 0;
+	return strcmp(((const struct tag *)a)->key, ((const struct tag *)b)->key);
 }
 
 static int list_tags(
     struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
 {
-	static const struct kms_listing listing = {put_tag_page, RESOURCE_TAGS_MAX, "TagKey"};
+	struct store *store = estate_store(estate);
+	struct kms_sorted_page page;
+	struct tag *tags = NULL;
+	struct kms_key key;
+	size_t count = 0, next = 0;
+	int rc = kms_sorted_page_read(input, RESOURCE_TAGS_MAX, &page, err);
 
-	return kms_list_page(estate, input, &listing, answer, err);
+	if (rc == 0)
+		rc = kms_begin_read(estate, input, KMS_BY_ID, &key, err);
+	if (rc == 0)
+		rc = kms_end_read(estate, kms_tag_list(store, &key, &tags, &count, err), &key);
+	if (rc != 0)
+		return rc;
+	if (count > 0)
+		qsort(tags, count, sizeof(*tags), compare_tags);
+	while (next < count && strcmp(tags[next].key, page.after) <= 0)
+		next++;
+	json_write_array(answer, "Tags");
+	for (size_t listed = 0; next < count && listed < page.limit; next++, listed++) {
+		json_write_object(answer, NULL);
+		json_write_text(answer, "TagKey", tags[next].key);
+		json_write_text(answer, "TagValue", tags[next].value);
+		json_write_end(answer);
+	}
+	json_write_end(answer);
+	kms_sorted_page_end(answer, next < count ? tags[next - 1].key : NULL);
+	free(tags);
+	return 0;
 }
 
 static const struct api_operation operations[] = {

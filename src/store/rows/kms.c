@@ -137,18 +137,6 @@ int store_kms_next(
 	return rc ? rc : read_one(store, s, row, found, err);
 }
 
-int store_kms_last_owning(struct store *store, enum kms_kind kind, int64_t owner,
-    struct kms_row *row, bool *found, struct error *err)
-{
-	struct db_rows *s = NULL;
-	int rc = db_query(store->db, err, &s,
-	    COLUMNS "owner = ? AND kind = ? AND EXISTS (SELECT 1 FROM kms AS owned WHERE "
-		    "owned.owner = kms.number) ORDER BY number DESC LIMIT 1",
-	    "ii", owner, (int64_t)kind);
-
-	return rc ? rc : read_one(store, s, row, found, err);
-}
-
 /*
  * No index sorts one owner's rows by name. Most owners have few rows, so the first page sorts them.
  * (The concatenation stops SQLite from scanning the index of all names instead.) Later pages follow
@@ -180,20 +168,18 @@ int store_kms_list(struct store *store, const struct kms_query *query, struct km
 		    "it", (int64_t)query->kind, query->name);
 	else if (query->name)
 		rc = db_query(store->db, err, &s,
-		    COLUMNS
-		    "kind = ? AND region = ? AND name = ? AND ? IN (0, owner) AND number > ?",
-		    "ittii", (int64_t)query->kind, query->region, query->name, query->owner,
-		    query->after);
+		    COLUMNS "kind = ? AND region = ? AND name = ? AND ? IN (0, owner)", "itti",
+		    (int64_t)query->kind, query->region, query->name, query->owner);
 	else if (query->after_name)
 		rc = query_sorted(store, query, limit, &s, err);
 	else if (query->owner)
 		rc = db_query(store->db, err, &s,
-		    COLUMNS "owner = ? AND kind = ? AND number > ? ORDER BY number LIMIT ?", "iiii",
-		    query->owner, (int64_t)query->kind, query->after, limit);
+		    COLUMNS "owner = ? AND kind = ? ORDER BY number LIMIT ?", "iii", query->owner,
+		    (int64_t)query->kind, limit);
 	else
 		rc = db_query(store->db, err, &s,
-		    COLUMNS "kind = ? AND region = ? AND number > ? ORDER BY number LIMIT ?",
-		    "itii", (int64_t)query->kind, query->region, query->after, limit);
+		    COLUMNS "kind = ? AND region = ? ORDER BY number LIMIT ?", "iti",
+		    (int64_t)query->kind, query->region, limit);
 	return rc ? rc : sql_list(store, s, &reader, NULL, rows, count, err);
 }
 

@@ -43,17 +43,16 @@ struct kms_query {
 	enum kms_kind kind;
 	/*
 	 * The Region to search. To search all Regions for 'name', set this field to NULL. A search
-	 * of all Regions ignores 'owner', 'after', and 'limit'. A search by 'owner' without a name
+	 * of all Regions ignores 'owner' and 'limit'. A search by 'owner' without a name
 	 * ignores this field.
 	 */
 	const char *region;
 	const char *name; /* NULL matches any name. */
 	int64_t owner;    /* Row ID of the parent resource, or 0 to match any parent */
-	int64_t after;    /* Only rows with a greater row ID match. */
 	uint64_t limit;   /* Maximum number of rows, or 0 for no limit */
 	/*
 	 * If not NULL, only rows with a greater name match, and they are sorted by name instead of
-	 * by row ID. This field replaces 'after', and requires 'region'. A search by 'name' ignores
+	 * by row ID. This field requires 'region'. A search by 'name' ignores
 	 * it.
 	 */
 	const char *after_name;
@@ -71,13 +70,9 @@ MUST_CHECK int store_kms_next(
     struct store *store, int64_t after, struct kms_row *row, bool *found, struct error *err);
 
 /*
- * Among the children of the row 'owner' that have type 'kind', gets the newest one that has
- * children of its own. If a row is found, the caller must call kms_row_done().
+ * Deletes a row together with its children and grandchildren. A key has grandchildren if the estate
+ * has index rows for its grants. Such a row belongs to a grant, has no Region, and is never read.
  */
-MUST_CHECK int store_kms_last_owning(struct store *store, enum kms_kind kind, int64_t owner,
-    struct kms_row *row, bool *found, struct error *err);
-
-/* Deletes a row together with its children and grandchildren. */
 MUST_CHECK int store_kms_remove(struct store *store, int64_t number, struct error *err);
 
 #endif
