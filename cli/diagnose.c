@@ -10,6 +10,7 @@
 #include "cli/usage.h"
 
 #include <string.h>
+#include <unistd.h>
 
 void diagnose_begin(struct diagnosis_state *state)
 {
@@ -211,6 +212,7 @@ static void report_error(struct shell *shell, const struct words *words,
 	diagnostic->cause = bytes_text(&cause);
 	diagnostic->fix = bytes_text(&fix);
 	diagnostic->is_mistake = follows_failed_login || is_always_invalid(code);
+	diagnostic->session = shell->context.interactive && !isatty(STDIN_FILENO) ? getpid() : 0;
 	diagnostic_send(diagnostic);
 	bytes_done(&failure);
 	bytes_done(&cause);

@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/files.h"
 #include "base/ports.h"
 #include "base/sandbox.h"
 #include "base/trial.h"
@@ -12,18 +13,22 @@
 #include "commands/localhsm/client-host.h"
 #include "commands/localhsm/environment.h"
 #include "lab/apply.h"
+#include "lab/drill.h"
 #include "lab/network-guard.h"
 #include "lab/workspace.h"
 #include "localhsm/config.h"
 #include "localhsm/estate.h"
 #include "localhsm/setting.h"
 #include "localhsm/snapshot.h"
+#include "localhsm/waits.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#define OWN_SNAPSHOT "snapshot"
 
 /*
  * Returns true if all commands use the same client configuration directory. They might not, because
@@ -60,46 +65,64 @@ int run_use_estate(struct host *host, bool keeps_network, struct error *err)
 }
 
 /*
- * Prepares the temporary copy of the user's client configuration to work in strict mode. A client
- * library that has no configuration file normally uses cloudhsm-cli's file, but strict mode
- * disables that fallback. This function keeps the fallback working by marking cloudhsm-cli's file
- * as shared by all programs.
+ * Copies the user's client configuration to the temporary directory. If the configuration relies on
+ * the CA certificate in the installation directory, that file is copied too.
  */
-static int keep_client(struct command_context *context, struct error *err)
+static int copy_own_client(struct host *host, const struct scratch *scratch, struct error *err)
 {
-	struct app *app = context->app;
-	struct error ignored = ERROR_INIT;
-	bool is_configured;
-	int rc;
+	const struct home *home = &host->home;
+	char path[PATH_MAX];
+	char *shared = home->prefix ? path_join(home->prefix, CONFIG_CA_FILE) : NULL;
+	struct bytes text = BYTES_INIT;
+	int rc =
+	    drill_copy_client(home->client, home_is_own(home), scratch->path, &host->ports, err);
 
-	if (config_state_at(app->host.home.client) != CONFIG_CONFIGURED)
-		return client_host_configure(context, app, &is_configured, err);
-	/*
-	 * Ignore an invalid configuration file here. The programs that need the file will report
-	 * the error.
-	 */
-	if (estate_is_strict(app->host.estate) || host_edit_config(&app->host, &ignored) != 0)
-		return 0;
-	rc = config_share(app->host.config, err);
-	return rc == 0 ? host_save_config(&app->host, err) : rc;
+	(void)workspace_path(scratch, TRIAL_ESTATE "/client/" CONFIG_CA_FILE, path);
+	if (rc == 0 && shared && home_is_own(home) && file_exists_in(home->client, "etc") &&
+	    !file_exists(path) && file_read_regular(shared, CONFIG_CA_FILE_MAX, &text, NULL) == 0)
+		rc = file_write(path, text.data, text.len, 0600, NULL, err);
+	bytes_done(&text);
+	free(shared);
+	return rc;
 }
 
-static int load(
-    struct command_context *context, const struct fresh_contents *fresh, struct error *err)
+int run_copy_own_estate(struct app *app, const struct scratch *scratch,
+    struct fresh_contents *contents, struct error *err)
+{
+	char path[PATH_MAX];
+	int rc = host_open_estate(&app->host, false, err);
+
+	contents->is_copy = rc == 0;
+	if (rc == 0)
+		rc = snapshot_save(app->host.estate, workspace_path(scratch, OWN_SNAPSHOT, path),
+		    false, NULL, err);
+	if (rc == 0)
+		rc = copy_own_client(&app->host, scratch, err);
+	host_close(&app->host);
+	if (rc != ERR_ESTATE_MISSING)
+		return rc;
+	error_clear(err);
+	return 0;
+}
+
+static int load(struct command_context *context, const struct scratch *scratch,
+    const struct fresh_contents *fresh, struct error *err)
 {
 	struct app *app = context->app;
 	struct snapshot_contents contents;
+	char path[PATH_MAX];
 	bool is_configured;
-	int rc = snapshot_load(
-	    app->host.home.estate, fresh->snapshot, false, NULL, &app->host.ports, &contents, err);
+	int rc = snapshot_load(app->host.home.estate,
+	    fresh->is_copy ? workspace_path(scratch, OWN_SNAPSHOT, path) : fresh->snapshot, false,
+	    NULL, &app->host.ports, &contents, err);
 
 	if (rc == 0)
 		rc = host_open_estate(&app->host, false, err);
-	if (rc == 0 && fresh->expired)
-		rc = snapshot_list_expired(app->host.estate, fresh->expired, err);
-	if (rc == 0 && fresh->has_users_client)
-		return keep_client(context, err);
-	return rc == 0 ? client_host_configure(context, app, &is_configured, err) : rc;
+	if (rc != 0 || ((fresh->is_copy || fresh->has_users_client) &&
+			   (fresh->keeps_client ||
+			       config_state_at(app->host.home.client) == CONFIG_CONFIGURED)))
+		return rc;
+	return client_host_configure(context, app, &is_configured, err);
 }
 
 static int apply(
@@ -172,7 +195,7 @@ static int create_cluster(struct app *app, const struct fresh_contents *contents
 }
 
 static int choose_home(
-    struct host *host, const struct scratch *scratch, bool has_users_client, struct error *err)
+    struct host *host, const struct scratch *scratch, bool is_copy, struct error *err)
 {
 	char path[PATH_MAX];
 	/*
@@ -185,7 +208,7 @@ static int choose_home(
 	 * These environment variables refer to the user's permanent estate. Unset them, because the
 	 * command will run in a temporary estate.
 	 */
-	if (!has_users_client) {
+	if (!is_copy) {
 		(void)unsetenv("CLOUDHSM_CONFIG_FILENAME");
 		(void)unsetenv("LOCALHSM_LUNA");
 	}
@@ -231,6 +254,19 @@ static void share_with_group(
 	context_warn(context, failure.text);
 }
 
+static int set_lag(struct estate *estate, const struct fresh_contents *contents, struct error *err)
+{
+	enum lag_setting stored;
+	int rc;
+
+	if (contents->lag)
+		return estate_set(estate, "lag", contents->lag, err);
+	rc = estate_lag_setting(estate, &stored, err);
+	if (rc == 0 && contents->needs_waits && stored == LAG_SETTING_NONE)
+		rc = estate_set(estate, "lag", "short", err);
+	return rc;
+}
+
 int run_make_estate(struct command_context *context, const struct scratch *scratch,
     const struct fresh_contents *contents, struct error *err)
 {
@@ -239,9 +275,9 @@ int run_make_estate(struct command_context *context, const struct scratch *scrat
 	int rc;
 
 	find_own_group(&app->host, &group);
-	rc = choose_home(&app->host, scratch, contents->has_users_client, err);
-	if (rc == 0 && contents->snapshot)
-		rc = load(context, contents, err);
+	rc = choose_home(&app->host, scratch, contents->is_copy || contents->has_users_client, err);
+	if (rc == 0 && (contents->snapshot || contents->is_copy))
+		rc = load(context, scratch, contents, err);
 	if (rc == 0)
 		rc = host_open_estate(&app->host, true, err);
 	if (rc == 0)
@@ -252,8 +288,8 @@ int run_make_estate(struct command_context *context, const struct scratch *scrat
 		rc = apply(context, contents, err);
 	if (rc == 0 && contents->n_crypto_users > 0)
 		rc = create_cluster(app, contents, err);
-	if (rc == 0 && contents->lag)
-		rc = estate_set(app->host.estate, "lag", contents->lag, err);
+	if (rc == 0)
+		rc = set_lag(app->host.estate, contents, err);
 	if (rc == 0 && group.len > 0)
 		share_with_group(context, scratch, bytes_text(&group));
 	bytes_done(&group);

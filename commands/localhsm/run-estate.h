@@ -10,7 +10,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-struct bytes;
+struct app;
 struct command_context;
 struct error;
 struct host;
@@ -21,7 +21,6 @@ struct scratch;
 /* Describes the initial contents of a temporary estate. Unused fields are NULL or zero. */
 struct fresh_contents {
 	const char *snapshot;
-	struct bytes *expired; /* Receives the lines from snapshot_list_expired(). */
 	const char *plan_path;
 	/* The parsed --apply file. Its resources are created after any snapshot has been loaded. */
 	struct lab_plan *plan;
@@ -37,13 +36,21 @@ struct fresh_contents {
 	bool is_strict;
 	/* The value of the 'lag' setting, which applies after the resources are created. */
 	const char *lag;
-	/*
-	 * True if the temporary directory already contains a copy of the user's client
-	 * configuration. If so, the 'snapshot' field names a snapshot of the user's permanent
-	 * estate.
+	bool needs_waits; /* True to replace a stored 'lag none' with 'lag short'. */
+	/* True if the estate and the client configuration are copies from run_copy_own_estate(). */
+	bool is_copy;
+	/* True to leave the copy of the client configuration as it is, even if it has no cluster.
 	 */
+	bool keeps_client;
 	bool has_users_client;
 };
+
+/*
+ * Saves the user's estate and client configuration in the temporary directory, and makes 'contents'
+ * refer to them. Does nothing if the user has no estate yet. Leaves the estate closed.
+ */
+MUST_CHECK int run_copy_own_estate(struct app *app, const struct scratch *scratch,
+    struct fresh_contents *contents, struct error *err);
 
 /* Both of the following functions leave the estate open, and set LOCALHSM_HOME to its path. */
 

@@ -14,6 +14,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/types.h>
 
 struct error;
 struct redaction;
@@ -28,10 +29,9 @@ struct redaction;
 /* The 'library' field of the endpoint's diagnostics. */
 #define DIAGNOSTIC_API "AWS API"
 /*
- * If strict mode rejects a request, the usual advice is to turn off strict mode, which wouldn't fix
- * the user's code. The summary shows STRICT_FIX instead.
+ * If strict mode rejects a request, the usual advice is to turn off strict mode. Under 'localhsm
+ * run', this advice replaces it, because --strict ignores the setting of the user's estate.
  */
-#define STRICT_OPT_OUT "To turn off strict mode, run 'localhsm set strict off'."
 #define STRICT_FIX                                                                                 \
 	"Change the application or script so that it doesn't make this request. localhsm accepts " \
 	"the request if strict mode is off, but AWS might not."
@@ -53,13 +53,9 @@ enum diagnostic_kind {
 	 * If 'request' is set, this kind cancels the earlier diagnostics of that request instead.
 	 */
 	DIAGNOSTIC_WITHDRAWAL,
-	/*
-	 * The last two kinds are sent only if RUN_VERSION_VARIABLE is set, because the versions
-	 * of 'localhsm run' that don't set it can't parse them. Each has only a cause, which is
-	 * printed as one line.
-	 */
+	/* The last two kinds have only a cause, which is printed as one line. */
 	DIAGNOSTIC_SUPPRESSION, /* A warning didn't apply, because the program is a test runner. */
-	DIAGNOSTIC_MISMATCH, /* A library's version or a stored setting differs from the run's. */
+	DIAGNOSTIC_MISMATCH,    /* A library's version differs from that of 'localhsm run'. */
 };
 
 /* The production risks. Each has a constant, the name that users see, and a description. */
@@ -74,7 +70,9 @@ enum diagnostic_kind {
 	X(RISK_SHARED_SESSION, "shared-session",                                                   \
 	    "Several threads use one session at the same time")                                    \
 	X(RISK_CHANGE_DURING_JOIN, "change-during-join",                                           \
-	    "A joining HSM misses a change to a user or a policy")
+	    "A joining HSM misses a change to a user or a policy")                                 \
+	X(RISK_DOUBTFUL_REQUEST, "doubtful-request",                                               \
+	    "localhsm accepts a request that AWS might reject")
 
 enum risk {
 #define RISK_CONSTANT(constant, name, description) constant,
@@ -98,10 +96,12 @@ struct diagnostic {
 	/* A hash of the request that lets a later success withdraw this diagnostic, or 0. */
 	uint32_t request;
 	/*
-	 * True for an error or note that is almost never deliberate. It is shown even if the script
-	 * succeeds, but unlike a warning, it never changes the exit status.
+	 * True for an error or note that is almost never deliberate. By default, it makes 'localhsm
+	 * run' fail even if the script succeeds.
 	 */
 	bool is_mistake;
+	/* The process ID of the piped session in which the command failed, or 0. */
+	pid_t session;
 };
 
 /* Returns the path of the diagnostics file, or NULL outside 'localhsm run' and the drill. */

@@ -17,8 +17,9 @@ struct run_variables;
 struct scratch;
 
 /*
- * Creates a file for the diagnostics, and stores the
- * file's path in an environment variable. Returns ERR_RUN or ERR_MEMORY on failure.
+ * Creates a file for the diagnostics, and stores the file's path in an environment variable. Under
+ * a drill, the file is in the trial's directory, where it outlasts 'localhsm run'. Returns ERR_RUN
+ * or ERR_MEMORY on failure.
  *
  * Call this before run_hide_user_directories(). That function saves the variable's value, so that a
  * subprocess can find the file even if its environment has been cleared.
@@ -29,32 +30,33 @@ MUST_CHECK int run_collect_diagnostics(
 /* Prints "label: text" as a line. The text is untrusted, and must be escaped for the terminal. */
 typedef void run_print_fn(void *context, const char *label, const char *text);
 
+/* The values of --fail-on. Each value also fails on everything that the values before it do. */
+enum run_threshold { RUN_FAIL_NEVER, RUN_FAIL_ON_MISTAKE, RUN_FAIL_ON_WARNING, RUN_FAIL_ON_ANY };
+
 struct run_summary {
 	/* If false, only the errors and notes that are mistakes are shown. Tests cause the rest. */
 	bool has_failed;
-	bool is_canceled;      /* True after Ctrl-C, which no routine note can explain. */
-	bool fails_on_warning; /* If true, suppressed warnings are mentioned. */
-	bool fails_on_error;   /* If true, every error is shown, even if the command succeeded. */
+	bool is_canceled; /* True after Ctrl-C, which no routine note can explain. */
+	enum run_threshold fail_on;
+	/* The command's process ID. If that process is a piped session, its errors are mistakes. */
+	pid_t command;
 	bool is_turned_off[RISK_COUNT];
-	struct bytes pending; /* One line for each operation that is still in progress. */
-	const char *expired;  /* One line for each expired item of the snapshot, or NULL. */
-	/* An operation that finished at once although it is asynchronous on AWS, or NULL. */
-	const char *untested_operation;
+	struct bytes pending;      /* One line for each operation that is still in progress. */
 	struct bytes wrong_region; /* The text from wrong_region_explain(), which can be empty. */
 	run_print_fn *print;
 	void *context;
-	size_t n_warnings; /* Output: the number of distinct warnings. */
 	bool is_truncated; /* Output: true if some diagnostics couldn't be recorded. */
-	/* Output: true if 'fails_on_error' is set and the simulator returned an error. */
-	bool has_fatal_errors;
+	/* Output: true if 'fail_on' makes the run fail even if the command succeeded. */
+	bool reaches_threshold;
+	bool has_other_version; /* Output: true if the command loaded a library of another version.
+				 */
 };
 
 /*
- * Prints each distinct diagnostic once, up to a limit. Prints nothing if there are none. Fails with
- * ERR_FILE_READ or ERR_MEMORY.
+ * Prints each distinct diagnostic in the file from run_collect_diagnostics() once, up to a limit.
+ * Prints nothing if there are none. Fails with ERR_FILE_READ or ERR_MEMORY.
  */
-MUST_CHECK int run_summarize_diagnostics(
-    const struct scratch *scratch, struct run_summary *request, struct error *err);
+MUST_CHECK int run_summarize_diagnostics(struct run_summary *request, struct error *err);
 
 /*
  * Under a drill, the summary is saved in the trial's directory instead of being printed, so that it
@@ -64,6 +66,11 @@ MUST_CHECK int run_summarize_diagnostics(
 void run_append_summary(const char *trial, struct bytes *out);
 /* Like run_append_summary(), but appends only the note about a wrong Region. */
 void run_append_wrong_region(const char *trial, struct bytes *out);
+/*
+ * Fails with ERR_RUN if any 'localhsm run' in this trial's directory, even one that was killed,
+ * loaded a library of another version. The message names both versions.
+ */
+MUST_CHECK int run_check_versions(const char *trial, struct error *err);
 /* A trial's summary writes one line to this file for each DIAGNOSTIC_MISMATCH. */
 #define MISMATCHES_FILE "mismatches"
 /* Passes each line of the MISMATCHES_FILE in 'directory' to 'warn'. */

@@ -1,7 +1,8 @@
 /*
  * Writes and parses the diagnostics for 'localhsm run'. Each is one line of tab-separated, escaped
- * fields. The line of a mistake starts with '!', and the library's name can be followed by '@' and
- * the hash of a request. Earlier releases reject a line that has more than five fields.
+ * fields. The line of a mistake starts with '!', and the library's name can be followed by '@', the
+ * hash of a request, ':', and a session's process ID. Keep the five fields, because 'localhsm run'
+ * must parse the line in which a library of another version reports that version.
  */
 #include "base/diagnostic.h"
 
@@ -22,10 +23,7 @@
 
 #define NO_MESSAGE "AWS returns this exception without a message."
 
-/*
- * The first field of a line. A warning uses the name of its risk instead. A note is called
- * "warning" here, because the JAR files of earlier releases write that word.
- */
+/* The first field of a line. A warning uses the name of its risk instead. */
 static const char *const kinds[] = {[DIAGNOSTIC_ERROR] = "error",
     [DIAGNOSTIC_SECONDARY_ERROR] = "secondary",
     [DIAGNOSTIC_NOTE] = "warning",
@@ -52,8 +50,9 @@ static void format_line(const struct diagnostic *diagnostic, struct bytes *line)
 	for (size_t i = 0; i < ARRAY_LENGTH(fields); i++) {
 		bytes_append_char(line, '\t');
 		visible_append_line(line, fields[i]);
-		if (i == 0 && diagnostic->request != 0)
-			bytes_append_format(line, "@%" PRIx32, diagnostic->request);
+		if (i == 0)
+			bytes_append_format(line, "@%" PRIx32 ":%ld", diagnostic->request,
+			    (long)diagnostic->session);
 	}
 	bytes_append_char(line, '\n');
 }
@@ -130,7 +129,8 @@ bool diagnostic_parse(char *line, struct diagnostic *diagnostic)
 
 	*diagnostic = (struct diagnostic){.risk = RISK_COUNT, .is_mistake = is_mistake};
 	diagnostic->library = strsep(&request, "@");
-	diagnostic->request = request ? (uint32_t)strtoul(request, NULL, 16) : 0;
+	diagnostic->request = request ? (uint32_t)strtoul(request, &request, 16) : 0;
+	diagnostic->session = request && *request == ':' ? (pid_t)strtol(request + 1, NULL, 10) : 0;
 	diagnostic->failure = strsep(&line, "\t");
 	diagnostic->cause = strsep(&line, "\t");
 	diagnostic->fix = strsep(&line, "\n");

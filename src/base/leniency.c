@@ -61,8 +61,10 @@ int leniency_check(enum leniency_id id, struct error *err)
 		return 0;
 	if (err)
 		unexplained = NULL;
-	return error_raisef(
-	    err, ERR_STRICT, LENIENCY_REFUSAL, leniencies[id].what, leniencies[id].aws);
+	error_raisef(err, ERR_STRICT, LENIENCY_REFUSAL, leniencies[id].what, leniencies[id].aws);
+	if (err && diagnostic_path())
+		error_set_hint(err, STRICT_FIX);
+	return ERR_STRICT;
 }
 
 int leniency_blame(enum leniency_id id, struct error *err)
@@ -70,8 +72,9 @@ int leniency_blame(enum leniency_id id, struct error *err)
 	if (!err)
 		return ERR_STRICT;
 	unexplained = NULL;
-	error_advise(
-	    err, LENIENCY_REFUSAL " " STRICT_OPT_OUT, leniencies[id].what, leniencies[id].aws);
+	error_advise(err, LENIENCY_REFUSAL " %s", leniencies[id].what, leniencies[id].aws,
+	    diagnostic_path() ? STRICT_FIX
+			      : "To turn off strict mode, run 'localhsm set strict off'.");
 	return (int)err->code;
 }
 

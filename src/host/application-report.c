@@ -5,9 +5,11 @@
 #include "localhsm/application-report.h"
 
 #include "base/diagnostic.h"
+#include "base/leniency.h"
 #include "base/names.h"
 #include "base/sandbox.h"
 #include "base/sentence.h"
+#include "host/doubtful.h"
 #include "localhsm/application.h"
 #include "localhsm/client.h"
 #include "localhsm/config.h"
@@ -53,7 +55,7 @@ void application_report_version(const struct application *application)
 		return;
 	sentence_print(text, sizeof(text),
 	    "%s loaded a library (%s) from localhsm " LOCALHSM_VERSION
-	    ", but was started by localhsm %s, so some checks might not have run. %s",
+	    ", but was started by localhsm %s, which applies different rules. %s",
 	    program_invocation_short_name, library_name(application), expected,
 	    program && strcmp(program, CONFIG_JCE) == 0
 		? "Use the JAR file in $LOCALHSM_JCE_JAR. To check Maven's cached copy, run "
@@ -271,7 +273,10 @@ static void withdraw_search(struct application *application, uint32_t search)
 void application_end_search(struct application *application, struct connection *connection,
     const struct key_filter *filter, bool has_found)
 {
-	if (application->n_warnings == 0 || connection_role(connection) == ROLE_NONE)
+	if (connection_role(connection) == ROLE_NONE)
+		return;
+	doubtful_withdraw(LENIENCY_PKCS11_EARLY_SEARCH);
+	if (application->n_warnings == 0)
 		return;
 	withdraw_search(application, own_search(SEARCH_WITHOUT_LOGIN));
 	if (has_found)

@@ -4,6 +4,7 @@ sources = files(
   'application.c',
   'application-advice.c',
   'application-report.c',
+  'doubtful.c',
   'home.c',
   'home-access.c',
   'home-client.c',

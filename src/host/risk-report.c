@@ -234,7 +234,7 @@ void risk_send(const struct application *application, enum diagnostic_kind kind,
 	exemption = has_too_many_keys(finding) ? NULL : find_exemption(finding->risk);
 	if (!exemption)
 		send_warning(application, kind, finding);
-	else if (exemption->risks == ACROSS_TESTS && sandbox_variable(RUN_VERSION_VARIABLE))
+	else if (exemption->risks == ACROSS_TESTS)
 		send_suppression(application, kind, finding->risk);
 }
 

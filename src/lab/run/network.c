@@ -6,14 +6,17 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/files.h"
 #include "lab/run.h"
 #include "localhsm/share.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <net/if.h>
+#include <pwd.h>
 #include <sched.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
@@ -172,11 +175,35 @@ int network_probe(void)
 	return failure_of_child(pid);
 }
 
+static bool find_in_home(const char *home, char path[PATH_MAX])
+{
+	static const char *const names[] = {"credentials", "config"};
+
+	for (size_t i = 0; home && home[0] != '\0' && i < ARRAY_LENGTH(names); i++) {
+		if (snprintf(path, PATH_MAX, "%s/.aws/%s", home, names[i]) < PATH_MAX &&
+		    file_exists(path))
+			return true;
+	}
+	return false;
+}
+
+bool network_find_aws_file(char path[PATH_MAX])
+{
+	const struct passwd *account;
+
+	(void)snprintf(path, PATH_MAX, "%s", SDK_CLIENT);
+	if (run_has_real_sdk() || find_in_home(getenv("HOME"), path))
+		return true;
+	/* AWS clients use the account's home directory if HOME is unset, as after 'env -i'. */
+	account = getpwuid(geteuid());
+	return account && find_in_home(account->pw_dir, path);
+}
+
 int network_guard(
     enum network_policy policy, network_warn_fn *warn, void *context, struct error *err)
 {
 	const int denial = policy == NETWORK_KEPT ? 0 : network_probe();
-	char warning[ERROR_TEXT_MAX];
+	char warning[ERROR_TEXT_MAX], path[PATH_MAX];
 
 	if (policy != NETWORK_KEPT && denial == 0) {
 		const int failure = enter();
@@ -191,6 +218,13 @@ int network_guard(
 	}
 	if (policy == NETWORK_QUIET)
 		return 0;
+	if (denial != 0 && network_find_aws_file(path))
+		return error_raisef(err, ERR_RUN,
+		    "The command wasn't started, because this system doesn't allow network "
+		    "namespaces (%s), so the command could reach your AWS account by using %s. "
+		    "Allow network namespaces, or add --network to accept the "
+		    "risk. " NETWORK_REMEDY,
+		    strerror(denial), path);
 	if (denial != 0) {
 		(void)snprintf(warning, sizeof(warning),
 		    "The command can reach the network, because this system doesn't allow network "
@@ -216,7 +250,6 @@ int network_check_estate(const char *home, struct error *err)
 	return error_raisef(err, ERR_RUN,
 	    "The command can't connect to the database server %s, because 'localhsm run' blocks "
 	    "network access. Your estate is stored on that server. To allow network access, add "
-	    "--network. To use a local copy of the estate instead, run 'localhsm snapshot save "
-	    "FILE', and then add --snapshot FILE to 'localhsm run'",
+	    "--network. To use a temporary copy of the estate instead, add --strict or --lag",
 	    view.server);
 }
