@@ -2,6 +2,7 @@
 #include "commands/localhsm/commands.h"
 
 #include "base/bytes.h"
+#include "base/encoding.h"
 #include "base/error.h"
 #include "base/files.h"
 #include "base/ports.h"
@@ -13,9 +14,11 @@
 #include "commands/localhsm/app.h"
 #include "commands/localhsm/apply.h"
 #include "commands/localhsm/environment.h"
+#include "lab/run.h"
 #include "lab/status-page.h"
 #include "localhsm/server.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -59,7 +62,7 @@ static const struct option_spec options[] = {
 		"Overrides " SECRET_VARIABLE},
     [OPT_NO_AUTH] = {.name = "no-auth",
 	.type = OPTION_FLAG,
-	.help = "Accept any credentials, even on addresses other than loopback"},
+	.help = "Accept requests from every user, even on addresses other than loopback"},
     [OPT_ALLOW_HOST] = {.name = "allow-host",
 	.type = OPTION_LIST,
 	.metavar = "NAME",
@@ -145,9 +148,20 @@ static int read_secret_file(const char *path, struct secret *secret, struct erro
 
 	if (rc != 0)
 		return rc;
+	if (utf8_bom_length(text, secret->len) > 0 || strncmp(text, "\xff\xfe", 2) == 0 ||
+	    strncmp(text, "\xfe\xff", 2) == 0)
+		return error_raisef(err, ERR_SERVE,
+		    "the file %s starts with a byte order mark, which isn't part of the secret "
+		    "access key that clients use. Save the file as UTF-8 without the mark",
+		    path);
 	if (len == 0 || len + strspn(text + len, "\r\n") != secret->len)
 		return error_raisef(err, ERR_SERVE,
 		    "the file %s must contain only the secret access key, on one line", path);
+	if (isspace((unsigned char)text[0]) || isspace((unsigned char)text[len - 1]))
+		return error_raisef(err, ERR_SERVE,
+		    "the secret access key in the file %s starts or ends with a blank, such as a "
+		    "space or a tab. Remove the blank",
+		    path);
 	return secret_resize(secret, len) == 0 ? 0 : error_raise(err, ERR_MEMORY);
 }
 
@@ -231,8 +245,26 @@ static void append_proxy_settings(struct bytes *text, const struct server_addres
 }
 
 /*
- * Generates the shell commands that --print-env prints. Older versions of the AWS CLI ignore the
- * AWS_ENDPOINT_URL variables, so the commands also define an alias that passes --endpoint-url.
+ * Older versions of the AWS CLI and boto3 ignore the AWS_ENDPOINT_URL variables, but read an
+ * endpoint table. The evaluating shell writes that table, because this process might be in a
+ * container, and only that shell knows where its other AWS services are.
+ */
+static void append_table_settings(struct bytes *text, const char *url)
+{
+	bytes_append_format(text,
+	    "export AWS_STS_REGIONAL_ENDPOINTS=regional "
+	    "AWS_S3_US_EAST_1_REGIONAL_ENDPOINT=regional\n"
+	    "export AWS_DATA_PATH=\"$(other=${AWS_ENDPOINT_URL:-%s}; "
+	    "data=$(mktemp -d -t localhsm-endpoints.XXXXXX) && printf '",
+	    url);
+	run_append_endpoint_table(text, url, "%s", "%s");
+	bytes_append_text(text,
+	    "' \"${other#*://}\" \"${other%%://*}\" >\"$data/endpoints.json\" && "
+	    "printf %s \"$data\")${AWS_DATA_PATH:+:$AWS_DATA_PATH}\"\n");
+}
+
+/*
+ * Generates the shell commands that --print-env prints.
  *
  * Scripts filter the output by lines, so each line must be a comment or a whole command. An
  * unquoted 'eval $(...)' joins the lines into one command, so no line may depend on another.
@@ -254,12 +286,11 @@ static void fill_environment(struct reply *reply, const struct args *args,
 	append_secret_expression(&text, args);
 	bytes_append_char(&text, '\n');
 	append_proxy_settings(&text, server);
+	append_table_settings(&text, address);
 	bytes_append_format(&text,
 	    "export AWS_DEFAULT_REGION=\"${AWS_DEFAULT_REGION:-${AWS_REGION:-%s}}\" "
 	    "AWS_EC2_METADATA_DISABLED=true\n"
 	    "export AWS_REGION=\"${AWS_REGION:-${AWS_DEFAULT_REGION:-%s}}\"\n"
-	    "# AWS CLI before 2.13, such as Debian's, ignores the endpoint variables:\n"
-	    "alias awsl='aws --endpoint-url %s'\n"
 	    "# Terraform:\n"
 	    "# provider \"aws\" {\n"
 	    "#   region                      = \"%s\"\n"
@@ -271,7 +302,7 @@ static void fill_environment(struct reply *reply, const struct args *args,
 	    "#     cloudhsmv2 = \"%s\"\n"
 	    "#   }\n"
 	    "# }\n",
-	    region, region, address, region,
+	    region, region, region,
 	    has_secret ? ""
 		       : "#   access_key                  = \"test\"\n"
 			 "#   secret_key                  = \"test\"\n",
@@ -305,10 +336,9 @@ static int print_environment(struct command_context *context, const struct args 
 	fill_environment(reply, args, &address, printable_region(context, settings.region));
 	aws_settings_done(&settings);
 	context_warn_after(context,
-	    "Older clients ignore AWS_ENDPOINT_URL and send their requests to AWS instead of to "
-	    "localhsm. This includes the AWS CLI before 2.13, boto3 before 1.28, and the SDKs for "
-	    "Java 1, Go 1, Go 2 before November 2023, and JavaScript 2. Set the endpoint URL "
-	    "explicitly in those clients, or use 'localhsm run'");
+	    "The AWS SDKs for Java 1, Go 1, Go 2 before November 2023, and JavaScript 2 "
+	    "ignore these settings, and send their requests to AWS instead of to "
+	    "localhsm. Set the endpoint URL explicitly in those SDKs");
 	return 0;
 }
 
@@ -402,9 +432,9 @@ static int serve(struct command_context *context, const struct args *args,
 	int rc = read_secret(args, &secret, err);
 
 	access.hosts = args_list(args, OPT_ALLOW_HOST, &access.n_hosts);
-	if (secret.len > 0)
-		access.secret = &secret;
-	else if (rc == 0 && !args_has(args, OPT_NO_AUTH))
+	access.secret = secret.len > 0 ? &secret : NULL;
+	access.checks_users = !access.secret && !args_has(args, OPT_NO_AUTH);
+	if (rc == 0 && access.checks_users)
 		rc = require_loopback(addresses, err);
 	if (rc == 0)
 		rc = server_check_library(err);
@@ -445,7 +475,8 @@ const struct command command_serve = {
 	"The server creates the estate if it doesn't exist, and prints its URL when it is ready. "
 	"When you press Ctrl-C or send SIGTERM, the server finishes the current requests and "
 	"exits.\n\n"
-	"By default, the server listens on 127.0.0.1 and ::1, and accepts any credentials. If you "
+	"By default, the server listens on 127.0.0.1 and ::1, and accepts any credentials from the "
+	"estate's owner, root, and the estate's group. It refuses other users. If you "
 	"set LOCALHSM_SECRET_ACCESS_KEY or specify --secret-file, every request must be signed "
 	"with that secret access key, using Signature Version 4. To listen on an address other "
 	"than loopback, you must either set a secret or specify --no-auth. The server doesn't "

@@ -83,6 +83,14 @@ struct run_redirection {
 const char *run_users_endpoint(const struct run_variables *variables);
 
 /*
+ * Appends the contents of an endpoints.json file for AWS_DATA_PATH, which every version of the AWS
+ * CLI and boto3 reads. In every Region, the table sends localhsm's services to 'url', and all other
+ * services to 'other_host', which can include a port. The table adds no spaces or line breaks.
+ */
+void run_append_endpoint_table(
+    struct bytes *table, const char *url, const char *other_host, const char *other_protocol);
+
+/*
  * Points the AWS CLI and SDKs at the local endpoint, and replaces the user's credentials with dummy
  * ones. The necessary configuration files are written to 'scratch'. Call run_put_programs_first()
  * first. Fails with ERR_RUN or ERR_MEMORY.

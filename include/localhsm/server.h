@@ -79,6 +79,11 @@ struct server_access {
 	 * it is NULL or doesn't start with "http://".
 	 */
 	const char *ec2_url;
+	/*
+	 * True to answer API calls only from root and the local users who may use the estate. Every
+	 * address must then be a loopback address.
+	 */
+	bool checks_users;
 };
 
 /*

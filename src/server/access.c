@@ -5,6 +5,7 @@
 #include "localhsm/api-model.h"
 #include "localhsm/host.h"
 #include "localhsm/server.h"
+#include "server/peer.h"
 #include "server/signature.h"
 
 #include <microhttpd.h>
@@ -14,6 +15,11 @@
 #define UNKNOWN_HOST                                                                               \
 	"The host name in the request's Host header is not allowed. Add the name with 'localhsm "  \
 	"serve --allow-host NAME', or connect by IP address."
+#define OTHER_USER                                                                                 \
+	"This endpoint answers only root, the estate's owner, and the members of the estate's "    \
+	"group in "                                                                                \
+	"the user database. To admit other users, start 'localhsm serve' with --secret-file or "   \
+	"--no-auth."
 
 /*
  * Maps each signature failure to AWS's error code and HTTP status, for both the JSON and XML
@@ -128,11 +134,28 @@ bool access_known_host(const struct host *host, const struct server_access *acce
 	       (request->headers[HEADER_AUTHORIZATION] || check_host(access, request, answer));
 }
 
-bool access_signed(const struct host *host, const struct server_access *access,
+static bool check_host_and_signature(const struct host *host, const struct server_access *access,
     const struct request *request, struct answer *answer)
 {
 	return access_known_host(host, access, request, answer) &&
 	       (!access->secret || check_signature(host, access->secret, request, answer));
+}
+
+static bool check_user(
+    const struct host *host, const struct request *request, struct answer *answer)
+{
+	if (peer_may_use_estate(request->client, host->home.estate))
+		return true;
+	if (!other_service_refuse(request, MHD_HTTP_FORBIDDEN, "AccessDenied", OTHER_USER, answer))
+		deny(answer, OTHER_USER);
+	return false;
+}
+
+bool access_signed(const struct host *host, const struct server_access *access,
+    const struct request *request, struct answer *answer)
+{
+	return check_host_and_signature(host, access, request, answer) &&
+	       (!access->checks_users || check_user(host, request, answer));
 }
 
 /*
@@ -143,7 +166,7 @@ bool access_signed(const struct host *host, const struct server_access *access,
 bool access_read(const struct host *host, const struct server_access *access,
     const struct request *request, struct answer *answer)
 {
-	return access_signed(host, access, request, answer) &&
+	return check_host_and_signature(host, access, request, answer) &&
 	       (access->secret || check_host(access, request, answer));
 }
 

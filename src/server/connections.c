@@ -8,6 +8,7 @@
 #include "base/locks.h"
 #include "server/listen.h"
 #include "server/mhd.h"
+#include "server/peer.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -47,7 +48,7 @@
 struct http_client {
 	/* List links. 'prev_link' is NULL if the client isn't in the list. */
 	struct http_client *next, **prev_link;
-	int socket;
+	struct peer peer;
 	unsigned ticks;
 	bool is_idle; /* True if the connection is idle between requests. */
 	char address[INET6_ADDRSTRLEN];
@@ -120,7 +121,7 @@ static void check_timeouts(struct connections *connections)
 		 * connection.
 		 */
 		if (++at->ticks >= (at->is_idle ? idle_timeout : REQUEST_TIMEOUT))
-			(void)shutdown(at->socket, SHUT_RDWR);
+			(void)shutdown(at->peer.socket, SHUT_RDWR);
 	}
 }
 
@@ -132,7 +133,7 @@ static void read_peer_address(struct http_client *client)
 	const void *address = &peer.v4.sin_addr;
 	int family = AF_INET;
 
-	if (getpeername(client->socket, &peer.any, &len) != 0)
+	if (getpeername(client->peer.socket, &peer.any, &len) != 0)
 		return;
 	if (peer.any.sa_family == AF_INET6 && IN6_IS_ADDR_V4MAPPED(&peer.v6.sin6_addr)) {
 		address =
@@ -165,7 +166,7 @@ static void notify_connection(void *context, struct MHD_Connection *connection, 
 	info = mhd.get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD);
 	if (!client || !info)
 		return;
-	client->socket = info->connect_fd;
+	client->peer.socket = info->connect_fd;
 	read_peer_address(client);
 	start_timeout(connections, client, false);
 }
@@ -322,6 +323,7 @@ static enum MHD_Result handle(void *context, struct MHD_Connection *connection, 
 	}
 	cancel_timeout(client);
 	job->request.peer = client->address;
+	job->request.client = &client->peer;
 	return queue_job(context, job);
 }
 
@@ -474,6 +476,11 @@ int connections_open(
 	else
 		connections_close(result);
 	return rc;
+}
+
+int connections_check_peers(const struct connections *connections, struct error *err)
+{
+	return peer_check_kernel(connections->listeners.sockets[0], err);
 }
 
 void connections_close(struct connections *connections)

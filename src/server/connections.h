@@ -27,6 +27,8 @@ struct job {
 /* Starts listening on the given addresses. Returns ERR_SERVE or ERR_MEMORY on failure. */
 MUST_CHECK int connections_open(
     struct server_addresses *addresses, struct connections **connections, struct error *err);
+/* Fails with ERR_SERVE if the kernel can't identify the users of these connections. */
+MUST_CHECK int connections_check_peers(const struct connections *connections, struct error *err);
 /*
  * Runs one iteration of the event loop. Returns the requests that were fully received during that
  * iteration, oldest first.

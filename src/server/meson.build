@@ -17,6 +17,7 @@ sources = files(
   'metrics.c',
   'mhd.c',
   'page.c',
+  'peer.c',
   'protocol.c',
   'routes.c',
   'server.c',

@@ -20,6 +20,7 @@ struct error;
 struct estate;
 struct host;
 struct json;
+struct peer;
 struct server_access;
 
 #define ANSWER_JSON "application/x-amz-json-1.1"
@@ -55,6 +56,7 @@ struct request {
 	bool is_too_large;
 	const char *method, *path; /* These strings are owned by the connection. */
 	const char *peer;          /* The client's IP address, owned by the connection. */
+	struct peer *client;       /* Identifies the client's user. Owned by the connection. */
 	/* Header values, owned by the connection. A missing header is NULL. */
 	const char *headers[HEADERS];
 	struct fields all_headers, query;

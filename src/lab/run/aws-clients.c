@@ -100,37 +100,42 @@ static int write_profiles(const struct redirection *to, struct error *err)
 }
 
 /* Appends the default endpoint. Its FIPS and dual-stack variants have the same address. */
-static void append_defaults(struct bytes *table, const char *url)
+static void append_defaults(struct bytes *table, const char *host, const char *protocol)
+{
+	bytes_append_text(table, "\"defaults\":{\"hostname\":");
+	json_print_string(host, table);
+	bytes_append_format(table,
+	    ",\"protocols\":[\"%s\"],\"signatureVersions\":[\"v4\"],\"variants\":["
+	    "{\"tags\":[\"fips\"]},{\"tags\":[\"dualstack\"]},"
+	    "{\"tags\":[\"dualstack\",\"fips\"]}]}",
+	    protocol);
+}
+
+static const char *without_scheme(const char *url)
 {
 	const char *scheme_end = strstr(url, "://");
 
-	bytes_append_text(table, "\"defaults\": {\"hostname\": ");
-	json_print_string(scheme_end ? scheme_end + strlen("://") : url, table);
-	bytes_append_format(table,
-	    ", \"protocols\": [\"%s\"], \"signatureVersions\": [\"v4\"], \"variants\": ["
-	    "{\"tags\": [\"fips\"]}, {\"tags\": [\"dualstack\"]}, "
-	    "{\"tags\": [\"dualstack\", \"fips\"]}]}",
-	    strncasecmp(url, "https:", strlen("https:")) == 0 ? "https" : "http");
+	return scheme_end ? scheme_end + strlen("://") : url;
 }
 
-/* Appends an endpoint table in botocore's format that applies to every Region. */
-static void append_endpoint_table(struct bytes *table, const struct redirection *to)
+void run_append_endpoint_table(
+    struct bytes *table, const char *url, const char *other_host, const char *other_protocol)
 {
 	static const char *const ours[] = {"cloudhsm", "cloudhsmv2", "kms", "sts"};
 
 	bytes_append_text(table,
-	    "{\"version\": 3, \"partitions\": [{\"partition\": \"aws\", \"partitionName\": "
-	    "\"localhsm\", \"dnsSuffix\": \"amazonaws.com\", \"regionRegex\": \".*\", "
-	    "\"regions\": {}, \"services\": {");
+	    "{\"version\":3,\"partitions\":[{\"partition\":\"aws\",\"partitionName\":"
+	    "\"localhsm\",\"dnsSuffix\":\"amazonaws.com\",\"regionRegex\":\".*\","
+	    "\"regions\":{},\"services\":{");
 	for (size_t i = 0; i < ARRAY_LENGTH(ours); i++) {
 		bytes_append_format(
-		    table, "%s\"%s\": {\"endpoints\": {}, ", i > 0 ? ", " : "", ours[i]);
-		append_defaults(table, to->url);
+		    table, "%s\"%s\":{\"endpoints\":{},", i > 0 ? "," : "", ours[i]);
+		append_defaults(table, without_scheme(url), "http");
 		bytes_append_char(table, '}');
 	}
-	bytes_append_text(table, "}, ");
-	append_defaults(table, to->other_url);
-	bytes_append_text(table, "}]}\n");
+	bytes_append_text(table, "},");
+	append_defaults(table, other_host, other_protocol);
+	bytes_append_text(table, "}]}");
 }
 
 static int write_endpoint_table(const struct redirection *to, struct error *err)
@@ -141,7 +146,8 @@ static int write_endpoint_table(const struct redirection *to, struct error *err)
 
 	if (rc != 0)
 		return rc;
-	append_endpoint_table(&table, to);
+	run_append_endpoint_table(&table, to->url, without_scheme(to->other_url),
+	    strncasecmp(to->other_url, "https:", strlen("https:")) == 0 ? "https" : "http");
 	rc = workspace_write(
 	    to->scratch, DATA_DIRECTORY "/endpoints.json", &table, PRIVATE_FILE, err);
 	if (rc != 0)
