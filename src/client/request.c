@@ -215,14 +215,6 @@ static int spend_everywhere(
 	return rc;
 }
 
-/* AWS documents changes that stay on some HSMs only for users and policies. */
-static enum leniency_id leniency_of_rollback(const struct fan_out *fan_out)
-{
-	const char *kind = fan_out->kind ? fan_out->kind : "";
-
-	return starts_with(kind, "key-") ? LENIENCY_ROLLBACK_OF_KEYS : LENIENCY_ROLLBACK_ON_ALL_HSMS;
-}
-
 /* Whether the HSMs that accepted a request keep it, although another one has failed it. */
 static bool keeps_partial(const struct fan_out *fan_out, bool is_refused)
 {
@@ -230,14 +222,14 @@ static bool keeps_partial(const struct fan_out *fan_out, bool is_refused)
 		return false;
 	if (fan_out->keep_partial)
 		return true;
-	if (is_refused && !fan_out->faulted && leniency_allows(leniency_of_rollback(fan_out)))
-		return false;
 	/*
 	 * A partial change to a user or a policy remains (CloudHSM User Guide, cluster-synchronization),
 	 * so don't record the guess, which would make the drill try a rollback.
 	 */
-	if (leniency_of_rollback(fan_out) == LENIENCY_ROLLBACK_ON_ALL_HSMS)
+	if (!fan_out->kind || !starts_with(fan_out->kind, "key-"))
 		return !guess_is_other(GUESS_PARTIAL_CHANGE);
+	if (is_refused && !fan_out->faulted && leniency_allows(LENIENCY_ROLLBACK_OF_KEYS))
+		return false;
 	return guess_holds(GUESS_PARTIAL_CHANGE);
 }
 

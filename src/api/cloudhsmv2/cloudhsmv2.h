@@ -83,9 +83,8 @@ extern const struct reply_node backup_fields[BACKUP_FIELDS];
 extern const struct reply_node tag_element[1]; /* Describes one element of a tag list. */
 
 /*
- * The fields that DescribeClusters returns, but that AWS omits from some other responses. localhsm
- * omits them only in strict mode, because existing programs read them. For the sources, see
- * tests/aws/recorded_responses.py.
+ * The fields that DescribeClusters returns, but that AWS omits from some other responses. For the
+ * sources, see tests/aws/recorded_responses.py.
  */
 enum omitted_field {
 	OMIT_ENI_ID = 1U << 0,

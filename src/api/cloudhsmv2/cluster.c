@@ -23,7 +23,7 @@ static const struct api_member create_cluster_members[] = {
 	"How long to keep the cluster's backups, from 7 to 379 days. The JSON format is {\"Type\": "
 	"\"DAYS\", \"Value\": \"N\"}",
 	.metavar = "Type=DAYS,Value=N", .default_text = "Type=DAYS,Value=90"},
-    {"HsmType", &shape_text, true, "The HSM type: hsm2m.medium or hsm1.medium"},
+    {"HsmType", &shape_text, true, "The HSM type, which must be hsm2m.medium for a new cluster"},
     {"SourceBackupId", &shape_text, false, "The ID or ARN of a backup to create the cluster from"},
     {"SubnetIds", &shape_texts, true,
 	"The subnets for the cluster's HSMs, as separate arguments or a JSON array. Specify at "
@@ -31,13 +31,12 @@ static const struct api_member create_cluster_members[] = {
 	.metavar = "SUBNET_ID"},
     {"NetworkType", &shape_network_type, false,
 	"The network type, which is IPV4 or DUALSTACK. With DUALSTACK, each HSM also gets an IPv6 "
-	"address. DUALSTACK requires "
-	"hsm2m.medium",
+	"address",
 	.default_text = "IPV4"},
     TAG_LIST_MEMBER(false, "Tags for the cluster"),
     {"Mode", &shape_mode, false,
 	"The cluster mode, FIPS or NON_FIPS, which you can't change later. This option is required "
-	"except for hsm1.medium clusters, which always use FIPS mode"},
+	"for hsm2m.medium"},
 };
 
 static const struct api_help create_cluster_help = {
@@ -59,10 +58,10 @@ static const struct api_help create_cluster_help = {
 	"clone must have the same mode as the backup, and the same or a newer HSM type. A backup "
 	"that contains 3DES keys can't be restored to an hsm2m.medium cluster in FIPS mode.",
     .details =
-	"On AWS and in strict mode, the response doesn't include SecurityGroup or TagList. Read "
-	"them from describe-clusters after the cluster has been created.\n\n"
-	"You can no longer create hsm1.medium clusters on AWS, but localhsm allows them so that "
-	"you can rehearse a migration. The estate is created if it doesn't exist.",
+	"The response doesn't include SecurityGroup or TagList. Read them from describe-clusters "
+	"after the cluster has been created.\n\n"
+	"AWS hasn't allowed new hsm1.medium clusters since April 2025. To simulate an existing "
+	"one, use 'localhsm up'. The estate is created if it doesn't exist.",
     .examples = {{"Create a cluster that can have HSMs in two Availability Zones",
 		     "cloudhsmv2 create-cluster --hsm-type hsm2m.medium --mode FIPS --subnet-ids "
 		     "subnet-0000000000000001a subnet-0000000000000001b"},
@@ -93,8 +92,7 @@ static int create_cluster(
 	if (rc == 0)
 		rc = estate_create_cluster(estate, &request, &cluster, err);
 	if (rc == 0)
-		write_cluster(answer, &cluster,
-		    estate_is_strict(estate) ? OMIT_SECURITY_GROUP | OMIT_TAG_LIST : 0);
+		write_cluster(answer, &cluster, OMIT_SECURITY_GROUP | OMIT_TAG_LIST);
 	input_texts_free(request.subnet_ids);
 	free(tags);
 	return rc;
@@ -235,10 +233,11 @@ static const struct api_help modify_cluster_help = {
 	"To be migrated, a cluster must have at most 27 HSMs, all in the ACTIVE state, and must "
 	"not contain 3DES keys. The cluster is backed up, and then its HSMs are replaced one at a "
 	"time. The new HSMs keep the old IP addresses. If you have run 'localhsm set lag "
-	"realistic', replacing each HSM takes 30 minutes. On AWS and in strict mode, all of the "
-	"new HSMs are copied from just one of the original HSMs. If a user is missing from that "
-	"HSM, the user and the user's keys are lost. When strict mode is off, the contents of all "
-	"old HSMs are merged.\n\n"
+	"realistic', replacing each HSM takes 30 minutes. Each new HSM gets the contents of the "
+	"HSM "
+	"that it replaces. On AWS, all of the new HSMs might instead be copies of just one of the "
+	"original HSMs, which strict mode simulates. If a user is missing from that HSM, the user "
+	"and the user's keys are lost.\n\n"
 	"During the migration, the cluster is in the MODIFY_IN_PROGRESS state and in "
 	"limited-write mode. You can't add or remove HSMs, or change users, token keys, quorum "
 	"settings, or trust anchors. You can still read and use keys, and create session keys. "
@@ -252,8 +251,9 @@ static const struct api_help modify_cluster_help = {
 	"before the rollback.\n\n"
 	"The cluster enters the PENDING_ROLLBACK state and rolls back automatically if an HSM "
 	"fails or becomes unreachable. It also rolls back if a Client SDK 3 client connected "
-	"during the migration or in the 7 days before it. The StateMessage field shows the "
-	"reason, even after the rollback is complete.",
+	"during the migration or in the 7 days before it, or if the last client connected 7 to 14 "
+	"days earlier. The StateMessage field shows the reason, even after the rollback is "
+	"complete.",
     .examples = {{"Keep the backups of a cluster for two weeks",
 	"cloudhsmv2 modify-cluster --cluster-id <CLUSTER_ID> --backup-retention-policy "
 	"Type=DAYS,Value=14"}},
@@ -298,7 +298,7 @@ static int delete_cluster(
 	int rc = estate_delete_cluster(estate, input_text(input, "ClusterId"), &cluster, err);
 
 	if (rc == 0)
-		write_cluster(answer, &cluster, estate_is_strict(estate) ? OMIT_TAG_LIST : 0);
+		write_cluster(answer, &cluster, OMIT_TAG_LIST);
 	return rc;
 }
 

@@ -24,13 +24,12 @@ static const struct api_help create_hsm_help = {
 	"Adds an HSM to a cluster. The first HSM in a new cluster generates the cluster's key and "
 	"certificate signing request, which describe-clusters shows in the ClusterCsr field. You "
 	"can't add a second HSM until the cluster is active.\n\n"
-	"On AWS and in strict mode, the response doesn't include EniId or an automatically "
-	"assigned EniIp. Read them from describe-clusters after the HSM becomes active.\n\n"
-	"When you add an HSM to an active cluster, the cluster is backed up, and the backup is "
-	"restored to the new HSM. On AWS and in strict mode, the backup is taken from a single "
-	"HSM, so it omits any users or keys that are missing from that HSM. When strict mode is "
-	"off, the contents of all HSMs are merged. If the cluster has no other HSMs, its newest "
-	"backup is used.\n\n"
+	"The response doesn't include EniId or an automatically assigned EniIp, which is a random "
+	"address in the subnet. Read them from describe-clusters after the HSM becomes active.\n\n"
+	"When you add an HSM to an active cluster, one existing HSM is backed up, and the backup "
+	"is "
+	"restored to the new HSM. The backup omits any users or keys that are missing from the "
+	"existing HSM. If the cluster has no other HSMs, its newest backup is used.\n\n"
 	"The new HSM misses any changes that you make between the backup and the time it becomes "
 	"active. Token keys are later copied to it automatically, but users and policies aren't. "
 	"If you have run 'localhsm set lag realistic', the backup is taken 49 seconds after the "
@@ -51,7 +50,7 @@ static int create_hsm(
 	    input_text(input, "AvailabilityZone"), address, &hsm, err);
 
 	if (rc == 0)
-		output_hsm(answer, "Hsm", &hsm, estate_is_strict(estate) ? omitted : 0);
+		output_hsm(answer, "Hsm", &hsm, omitted);
 	if (rc == 0 && trial && trial->event)
 		trial->event(EVENT_NEW_HSM, hsm.hsm_id);
 	return rc;

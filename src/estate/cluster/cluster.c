@@ -3,7 +3,6 @@
 
 #include "base/error.h"
 #include "base/guess.h"
-#include "base/leniency.h"
 #include "base/text.h"
 
 #include <stdlib.h>
@@ -176,15 +175,17 @@ static int check_is_empty(struct estate *estate, const char *cluster_id, struct 
 	    cluster_id);
 }
 
-static int check_state_allows_deletion(const struct cluster_row *cluster, struct error *err)
+/* Setup commands, which skip the lag, don't have to wait until the cluster has been created. */
+static int check_state_allows_deletion(
+    const struct estate *estate, const struct cluster_row *cluster, struct error *err)
 {
 	if (cluster->state == CLUSTER_DELETE_IN_PROGRESS)
 		return estate_refuse_state(cluster, err);
-	if (cluster->state != CLUSTER_CREATE_IN_PROGRESS ||
-	    leniency_allows(LENIENCY_DELETE_WHILE_CREATING))
+	if (cluster->state != CLUSTER_CREATE_IN_PROGRESS || estate->whole->skips_lag)
 		return 0;
 	estate_refuse_state(cluster, err);
-	return leniency_blame(LENIENCY_DELETE_WHILE_CREATING, err);
+	error_advise(err, "Delete the cluster after it has been created, or use 'localhsm down'.");
+	return ERR_API_INVALID_REQUEST;
 }
 
 static int delete (
@@ -196,7 +197,7 @@ static int delete (
 
 	if (rc != 0)
 		return rc;
-	rc = check_state_allows_deletion(&row, err);
+	rc = check_state_allows_deletion(estate, &row, err);
 	if (rc == 0)
 		rc = check_is_empty(estate, cluster_id, err);
 	if (rc == 0) {

@@ -2,7 +2,6 @@
 #include "estate/private.h"
 
 #include "base/error.h"
-#include "base/leniency.h"
 #include "base/text.h"
 #include "base/time.h"
 #include "localhsm/network.h"
@@ -60,23 +59,21 @@ static int check_shapes(const struct create_cluster_request *request, struct err
 /* 1 April 2025, in seconds since 1970. */
 #define END_OF_NEW_HSM1 INT64_C(1743465600)
 
+/* Setup commands, which skip the lag, can simulate an hsm1.medium cluster that already exists. */
 static int choose_type(struct estate *estate, const struct create_cluster_request *request,
     enum hsm_type *type, struct error *err)
 {
-	bool known = hsm_type_from_name(request->hsm_type, type), allowed = true;
-	int rc = 0;
+	const bool is_known = hsm_type_from_name(request->hsm_type, type);
 
-	/* On the real service hsm1.medium is gone. Here it stays, or nobody could rehearse leaving.
-	 */
-	if (known && *type == HSM_TYPE_HSM1_MEDIUM)
-		rc = estate_setting_flag(estate, "allow-hsm1", true, &allowed, err);
-	if (rc == 0 && known && allowed && *type == HSM_TYPE_HSM1_MEDIUM &&
-	    store_now(estate->store) / USEC_PER_SEC >= END_OF_NEW_HSM1)
-		allowed = leniency_allows(LENIENCY_NEW_HSM1);
-	if (rc == 0 && (!known || !allowed))
-		rc = error_raise_known(
-		    err, ERR_API_INVALID_REQUEST, "Provided HsmType is not supported.");
-	return rc;
+	if (is_known && (*type != HSM_TYPE_HSM1_MEDIUM || estate->whole->skips_lag ||
+			    store_now(estate->store) / USEC_PER_SEC < END_OF_NEW_HSM1))
+		return 0;
+	error_raise_known(err, ERR_API_INVALID_REQUEST, "Provided HsmType is not supported.");
+	if (is_known)
+		error_advise(err,
+		    "AWS hasn't allowed new hsm1.medium clusters since April 2025. To simulate an "
+		    "existing one, run 'localhsm up --hsm-type hsm1.medium'.");
+	return ERR_API_INVALID_REQUEST;
 }
 
 static int choose_mode(const struct create_cluster_request *request, enum hsm_type type,

@@ -93,8 +93,7 @@ static int make_row(struct estate *estate, const struct cluster_row *cluster, co
 	memcpy(hsm->zone, subnet.zone, sizeof(hsm->zone));
 	memcpy(hsm->subnet_id, subnet.subnet_id, sizeof(hsm->subnet_id));
 	/* AWS doesn't promise an address. Setup commands, which skip the lag, keep predictable ones. */
-	rc = estate_pick_address(estate, &subnet, ip,
-	    !estate->whole->skips_lag && estate_is_strict(estate), hsm->ip, err);
+	rc = estate_pick_address(estate, &subnet, ip, !estate->whole->skips_lag, hsm->ip, err);
 	if (rc == 0)
 		rc = estate_new_id(estate, "hsm-", hsm->hsm_id, err);
 	if (rc == 0)

@@ -3,7 +3,6 @@
  * keys.
  */
 #include "base/error.h"
-#include "base/leniency.h"
 #include "crypto/crypto.h"
 #include "localhsm/cipher.h"
 #include "partition/private.h"
@@ -148,7 +147,7 @@ int partition_derive(const struct partition *partition, const struct partition_s
 		rc = partition_approve(partition, session, &request, NULL, err);
 	/* See manage-keys-cloudhsm-cli-share in the CloudHSM User Guide. */
 	if (rc == 0 && !partition_owns(session, &key))
-		rc = leniency_check(LENIENCY_SHARED_DERIVE, err);
+		rc = error_raise(err, ERR_KEY_NOT_OWNER);
 	if (rc == 0)
 		rc = crypto_derive(&key.material, parameters, length, material, err);
 	if (rc == 0 && derived)
