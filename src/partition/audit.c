@@ -81,7 +81,12 @@ bool partition_logs_key(const struct partition *partition, const struct key_view
 int partition_audit_key(const struct partition *partition, const struct partition_session *session,
     enum audit_opcode opcode, const struct key_view *key, struct error *err)
 {
-	bool is_public = key->class == KEY_CLASS_PUBLIC;
+	/*
+	 * A deletion has the handle in the field for secret keys, even if the key is public. See
+	 * "Interpreting HSM audit logs" in the CloudHSM User Guide.
+	 */
+	const bool is_public = key->class == KEY_CLASS_PUBLIC && opcode != AUDIT_DESTROY_OBJECT &&
+			       opcode != AUDIT_TOMBSTONE_OBJECT;
 	const struct audit_entry entry = {
 	    .opcode = opcode,
 	    .secret_handle = is_public ? 0 : key->reference,

@@ -82,6 +82,20 @@ static int check_certificates(struct estate *estate, const struct cluster_row *r
 	return rc;
 }
 
+/* HsmCertificate has the CSR's key and a valid issuer, but doesn't show who owns the cluster. */
+static int check_is_not_hardware_certificate(
+    const struct cluster_row *row, const struct bytes *certificate, struct error *err)
+{
+	if (!row->hsm_certificate || !strstr(bytes_text(certificate), row->hsm_certificate))
+		return 0;
+	error_raisef(err, ERR_API_INVALID_REQUEST,
+	    "The signed certificate is the HSM's hardware certificate, which can't initialize a "
+	    "cluster.");
+	error_advise(err, "Sign the cluster's ClusterCsr with your own certificate authority (CA), "
+			  "and pass that CA's certificate as the trust anchor.");
+	return ERR_API_INVALID_REQUEST;
+}
+
 static int initialize(struct estate *estate, const char *cluster_id, const char *signed_certificate,
     const char *trust_anchor, struct error *err)
 {
@@ -95,6 +109,8 @@ static int initialize(struct estate *estate, const char *cluster_id, const char 
 	if (rc == 0)
 		rc = check_certificates(
 		    estate, &row, signed_certificate, trust_anchor, &certificate, &anchor, err);
+	if (rc == 0)
+		rc = check_is_not_hardware_certificate(&row, &certificate, err);
 	if (rc == 0)
 		rc = text_replace(&row.cluster_certificate, bytes_text(&certificate), err);
 	if (rc == 0)

@@ -9,6 +9,7 @@
 #include "partition/rules/wrap-mechanism.h"
 
 #include <stdio.h>
+#include <string.h>
 
 static int mismatch(const char *subject, const char *wanted, struct error *err)
 {
@@ -258,6 +259,21 @@ static int check_material(const struct wrap_parameters *parameters, enum key_typ
 	return crypto_check_material(type, class, material, err);
 }
 
+/* See the known issues for hsm2m.medium in the CloudHSM User Guide. */
+static int check_unwrap_iv(
+    const struct partition *partition, const struct wrap_parameters *parameters, struct error *err)
+{
+	static const struct cipher_parameters zero;
+
+	if (partition->row.type != HSM_TYPE_HSM2M_MEDIUM || parameters->mechanism != WRAP_AES_CBC ||
+	    memcmp(parameters->iv, zero.iv, sizeof(zero.iv)) != 0)
+		return 0;
+	error_raise(err, ERR_UNWRAP_FAILED);
+	error_advise(err, "On hsm2m.medium, AES-CBC can't unwrap a key with an IV that is all zeros. "
+			  "Wrap the key with another IV, or with another mechanism.");
+	return ERR_UNWRAP_FAILED;
+}
+
 int partition_unwrap(const struct partition *partition, const struct partition_session *session,
     const struct wrap_parameters *parameters, uint64_t unwrapping, enum key_type type,
     enum key_class class, const void *wrapped, size_t wrapped_len,
@@ -281,6 +297,8 @@ int partition_unwrap(const struct partition *partition, const struct partition_s
 		rc = partition_permit_key(partition, session, request.permission, &key, err);
 	if (rc == 0)
 		rc = partition_approve(partition, session, &request, approval, err);
+	if (rc == 0)
+		rc = check_unwrap_iv(partition, parameters, err);
 	if (rc == 0)
 		rc = mechanism->unwrap(parameters, &key, wrapped, wrapped_len, material, err);
 	if (rc == 0)
