@@ -115,9 +115,8 @@ struct copy_logger {
 	/*
 	 * Logs a warning that a backup or a new HSM was created from out-of-sync HSMs.
 	 *
-	 * In strict mode, localhsm copies the data of only one HSM, and 'warning' is the message to
-	 * log. Otherwise, localhsm merges the data of all HSMs, and 'warning' is NULL. In that
-	 * case, the callback should warn that AWS might copy only one HSM.
+	 * 'warning' is the message to log. It is NULL if the copy lacks nothing, in which case the
+	 * callback should warn that AWS might copy an outdated HSM.
 	 */
 	void (*log)(void *context, enum copy_kind kind, const char *warning);
 };

@@ -36,16 +36,10 @@ struct source;
 #define RETENTION_DAYS_MAX 379
 #define RETENTION_DAYS_DEFAULT 90
 
-/* Determines what a backup contains if the cluster's HSMs are inconsistent. */
+/* Determines which HSM a backup copies if the cluster's HSMs are inconsistent. */
 enum backup_scope {
-	BACKUP_OF_CLUSTER,
-	/*
-	 * The backup from which a new HSM is created. AWS documents that this backup is a copy of a
-	 * single HSM.
-	 */
-	BACKUP_FOR_NEW_HSM,
-	/* A backup of one specific HSM. Data from the other HSMs is never merged into it. */
-	BACKUP_OF_HSM,
+	BACKUP_OF_CLUSTER, /* estate_freeze() chooses the HSM. */
+	BACKUP_OF_HSM,     /* The requested HSM is copied. */
 };
 
 /*
@@ -54,11 +48,7 @@ enum backup_scope {
  */
 struct frozen {
 	int64_t partition, copy;
-	/*
-	 * ID of the HSM partition that the backup was copied from. If the backup merges several
-	 * HSMs, this field identifies the first of them.
-	 */
-	int64_t source;
+	int64_t source; /* ID of the HSM partition that the backup was copied from. */
 	enum backup_scope scope;
 };
 
@@ -570,22 +560,15 @@ MUST_CHECK int estate_disconnect_clients(
     struct estate *estate, const struct hsm_row *hsm, struct error *err);
 
 /*
- * Copies the cluster's users and keys into a new partition for a backup, and sets *copy to the new
+ * Copies one HSM's users and keys into a new partition for a backup, and sets *copy to the new
  * partition's ID. The result is cached in estate->whole->frozen.
  *
- * If the HSMs are inconsistent, their data is merged by default. In strict mode, which follows AWS
- * more closely, only one HSM is copied.
- *
- * 'partition' identifies the HSM to back up. If that HSM isn't active, the other HSMs are ignored.
+ * 'partition' identifies the requested HSM. With BACKUP_OF_CLUSTER, an HSM that has missed no
+ * change is copied instead if there is one, and strict mode copies the most outdated HSM. If the
+ * requested HSM isn't active, the other HSMs are ignored.
  */
 MUST_CHECK int estate_freeze(struct estate *estate, const struct cluster_row *cluster,
     int64_t partition, enum backup_scope scope, int64_t *copy, struct error *err);
-/*
- * Finds the users whose changes would be lost if a backup merged the data of the cluster's HSMs,
- * and appends their names to 'names'. This function doesn't modify the database.
- */
-MUST_CHECK int estate_find_left_out(struct estate *estate, const struct cluster_row *cluster,
-    int64_t partition, struct bytes *names, struct error *err);
 
 /* backup/backup.c */
 
@@ -636,6 +619,9 @@ MUST_CHECK int estate_check_tags(const struct tag *tags, size_t n_tags, struct e
 /* Stores tags without checking the limit on their number. The caller must have checked it. */
 MUST_CHECK int estate_put_tags(struct estate *estate, const char *resource_id,
     const struct tag *tags, size_t count, struct error *err);
+/* Gives the resource with the ID 'to' the tags of the resource with the ID 'from'. */
+MUST_CHECK int estate_copy_tags(
+    struct estate *estate, const char *from, const char *to, struct error *err);
 
 /*
  * Returns ERR_API_INVALID_REQUEST unless 'policy' is a valid resource policy for the backup 'arn'.

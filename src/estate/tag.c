@@ -210,6 +210,18 @@ int estate_put_tags(struct estate *estate, const char *resource_id, const struct
 	return rc;
 }
 
+int estate_copy_tags(struct estate *estate, const char *from, const char *to, struct error *err)
+{
+	struct tag *tags = NULL;
+	size_t count = 0;
+	int rc = store_tag_list(estate->store, from, &tags, &count, err);
+
+	if (rc == 0)
+		rc = estate_put_tags(estate, to, tags, count, err);
+	free(tags);
+	return rc;
+}
+
 static int tag_resource(struct estate *estate, const char *resource_id, const struct tag *tags,
     size_t count, struct error *err)
 {

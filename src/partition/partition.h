@@ -1,7 +1,7 @@
 /*
  * A partition is the contents of one HSM or one backup: its users, keys, quorum tokens, and trust
- * anchors. This module enforces the rules of a single HSM. Only the functions that copy, compare,
- * or merge partitions deal with more than one HSM.
+ * anchors. This module enforces the rules of a single HSM. Only the functions that copy or
+ * compare partitions deal with more than one HSM.
  *
  * Call partition_open() or partition_create() first. Most other functions also take a struct
  * partition_session. To log that session in, call partition_login().
@@ -130,33 +130,6 @@ MUST_CHECK int partition_keys_to_synchronise(const struct partition *from,
 /* These two functions record a backup or a restore in the HSM's audit log. */
 MUST_CHECK int partition_audit_backup(const struct partition *partition, struct error *err);
 MUST_CHECK int partition_audit_restore(const struct partition *partition, struct error *err);
-/*
- * Merges the contents of a cluster's HSMs into 'into', which must be a copy of the first HSM. Each
- * user and key is copied from an HSM that missed no change to it, or else from the HSM that changed
- * it last. Deleted items are removed. No user gets a key that no HSM gives to that user.
- *
- * Admins and trust anchors are merged by majority instead if changing them requires quorum
- * approval. Otherwise, a single admin could bypass the quorum by changing an HSM on which it was
- * never enabled. If there is no majority, the first HSM's version is used.
- *
- * A change to a user is dropped if it has no majority, if the HSM is full, or if it would leave too
- * few admins for a quorum. A user's keys are dropped if a namesake is kept instead. If 'left_out'
- * isn't NULL, it receives those users' names.
- */
-MUST_CHECK int partition_gather(const struct partition *members, size_t count,
-    struct partition *into, struct bytes *left_out, struct error *err);
-/*
- * Appends to 'left_out' the names of the users whose changes partition_gather() would drop when
- * merging these HSMs. Nothing is written to the database.
- */
-MUST_CHECK int partition_find_left_out(
-    const struct partition *members, size_t count, struct bytes *left_out, struct error *err);
-/*
- * Returns the index of the HSM that partition_gather() should start from when it merges a cluster's
- * HSMs. This is the HSM that requires quorum approval for the largest number of services. In a tie,
- * the first HSM is chosen.
- */
-size_t partition_choose_merge_base(const struct partition *members, size_t count);
 /*
  * The partition_fill functions populate a new HSM from the users, keys, and settings in an
  * inventory. They enforce the limits of the HSM type and mode. They require no login, and write
@@ -336,8 +309,8 @@ MUST_CHECK int partition_quorum_set_value(struct partition *partition,
     const struct quorum_approval *approval, struct error *err);
 /*
  * Handles a request for an unnecessary quorum token, which is a token for an admin service that
- * doesn't require quorum approval. localhsm allows such a request by default. In strict mode, which
- * follows AWS more closely, this function returns ERR_QUORUM_OFF.
+ * doesn't require quorum approval. Returns ERR_QUORUM_OFF for the 'quorum' service, and in strict
+ * mode also for the other services.
  */
 MUST_CHECK int partition_check_unneeded_token(const struct partition *partition,
     const struct partition_session *session, enum quorum_service service, struct error *err);

@@ -34,11 +34,6 @@ MUST_CHECK int partition_register_mfa(struct partition_session *session, struct 
 /* Writes down that the user has got a second factor, or has none any more. */
 MUST_CHECK int partition_audit_mfa(const struct partition *partition,
     const struct partition_session *session, const struct user_row *row, struct error *err);
-/* Nobody may come to old shares by taking a deleted user's name. */
-MUST_CHECK int partition_drop_shares(
-    struct partition *partition, const char *name, struct error *err);
-/* But for the failures that each HSM counts for itself. */
-bool partition_same_user(const struct user_row *a, const struct user_row *b);
 
 /*
  * What is stored of a password's hash: a MAC of it, so that the database alone does not let anybody
@@ -145,8 +140,6 @@ MUST_CHECK int partition_is_password_of(const struct partition *partition,
 
 /* quorum/quorum.c */
 #define TOKENS_MAX 1024
-MUST_CHECK int partition_count_admins(
-    const struct partition *partition, unsigned *count, struct error *err);
 /* Whether the session may have a token for the service, and for that key if it is about one. */
 MUST_CHECK int partition_token_permit(const struct partition *partition,
     const struct partition_session *session, enum quorum_service service, uint64_t handle,

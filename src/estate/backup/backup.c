@@ -69,6 +69,8 @@ int estate_take_backup(struct estate *estate, const struct cluster_row *cluster,
 	if (rc == 0)
 		rc = store_backup_put(estate->store, &row, err);
 	if (rc == 0)
+		rc = estate_copy_tags(estate, cluster->cluster_id, row.backup_id, err);
+	if (rc == 0)
 		rc = estate_expect_expiry(estate, cluster->cluster_id, err);
 	if (rc == 0 && backup)
 		*backup = row;

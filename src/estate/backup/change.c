@@ -201,23 +201,6 @@ static int make_copy(struct estate *estate, const struct backup_row *row, const 
 	return rc;
 }
 
-/* Without tags of its own the copy has those of the backup. */
-static int tag_copy(struct estate *estate, const struct backup_row *row,
-    const struct backup_row *copy, const struct tag *tags, size_t n_tags, struct error *err)
-{
-	struct tag *own = NULL;
-	size_t n_own = 0;
-	int rc;
-
-	if (tags)
-		return estate_put_tags(estate, copy->backup_id, tags, n_tags, err);
-	rc = store_tag_list(estate->store, row->backup_id, &own, &n_own, err);
-	if (rc == 0)
-		rc = estate_put_tags(estate, copy->backup_id, own, n_own, err);
-	free(own);
-	return rc;
-}
-
 static int copy_to(struct estate *estate, const char *region, const char *backup_id,
     const struct tag *tags, size_t n_tags, struct backup_row *copy, struct error *err)
 {
@@ -235,7 +218,10 @@ static int copy_to(struct estate *estate, const char *region, const char *backup
 		rc = estate_backup_is_presumed(estate, row.backup_id, &is_presumed, err);
 	if (rc == 0 && is_presumed)
 		rc = estate_presume_backup(estate, copy->backup_id, err);
-	return rc == 0 ? tag_copy(estate, &row, copy, tags, n_tags, err) : rc;
+	if (rc != 0)
+		return rc;
+	return tags ? estate_put_tags(estate, copy->backup_id, tags, n_tags, err)
+		    : estate_copy_tags(estate, row.backup_id, copy->backup_id, err);
 }
 
 int estate_copy_backup_to_region(struct estate *estate, const char *destination_region,

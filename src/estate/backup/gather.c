@@ -1,12 +1,7 @@
-/*
- * This file creates the contents of a backup. If the cluster's HSMs are inconsistent, it either
- * copies one of them or merges them.
- */
+/* This file creates the contents of a backup, which is always a copy of one HSM. */
 #include "estate/private.h"
 
 #include "base/error.h"
-#include "base/guess.h"
-#include "base/ports.h"
 #include "estate/backup/origin.h"
 #include "partition/gather/lack.h"
 
@@ -14,7 +9,7 @@
 #include <string.h>
 
 /*
- * Opens the HSM partitions whose data goes into a backup, and stores them in 'members'.
+ * Opens the HSM partitions that a backup could copy, and stores them in 'members'.
  *
  * If 'partition' belongs to an active HSM, this function opens the partitions of all active HSMs,
  * starting with the HSM that estate_find_active_hsm() chooses. Otherwise, it opens only
@@ -53,131 +48,92 @@ static int open_members(struct estate *estate, const struct cluster_row *cluster
 	return rc;
 }
 
-/*
- * Moves the HSM that a copy starts from to the front of 'members'. Sets *is_complete if that HSM
- * has missed no change, so that nothing needs to be merged into the copy.
- */
-static int put_base_first(
-    struct partition *members, size_t count, bool *is_complete, struct error *err)
-{
-	struct partition first;
-	size_t base = 0;
-	int rc = partition_find_complete(members, count, &base, err);
+/* The HSM that a backup copies. */
+struct source {
+	size_t index;
+	bool is_complete; /* True if the HSM was chosen because it has missed no change. */
+};
 
-	if (rc != 0)
+/* Chooses an HSM that has missed no change, or else the HSM whose partition is 'requested'. */
+static int choose_best(const struct partition *members, size_t count, int64_t requested,
+    struct source *source, struct error *err)
+{
+	const int rc = partition_find_complete(members, count, &source->index, err);
+
+	source->is_complete = source->index < count;
+	if (rc != 0 || source->is_complete)
 		return rc;
-	*is_complete = base < count;
-	if (!*is_complete)
-		base = partition_choose_merge_base(members, count);
-	first = members[base];
-	members[base] = members[0];
-	members[0] = first;
+	source->index = count - 1;
+	while (source->index > 0 && members[source->index].row.id != requested)
+		source->index--;
 	return 0;
 }
 
-int estate_find_left_out(struct estate *estate, const struct cluster_row *cluster,
-    int64_t partition, struct bytes *names, struct error *err)
-{
-	struct partition members[CLUSTER_HSMS_MAX];
-	bool is_complete = false;
-	size_t count = 0;
-	int rc = open_members(estate, cluster, partition, members, &count, err);
-
-	if (rc == 0)
-		rc = put_base_first(members, count, &is_complete, err);
-	return rc != 0 || is_complete ? rc : partition_find_left_out(members, count, names, err);
-}
-
-static int merge(struct estate *estate, const char *cluster_id, struct partition *members,
-    size_t count, struct frozen *frozen, struct error *err)
-{
-	struct bytes left_out = BYTES_INIT;
-	struct partition copy;
-	bool is_complete = false;
-	int rc = put_base_first(members, count, &is_complete, err);
-
-	if (rc == 0)
-		rc = partition_copy(
-		    estate->store, members[0].row.id, members[0].row.type, &copy, err);
-	if (rc == 0 && !is_complete)
-		rc = partition_gather(members, count, &copy, &left_out, err);
-	for (size_t i = 0; rc == 0 && i < count; i++)
-		rc = partition_keep_locks(&members[i], &copy, err);
-	if (rc == 0 && left_out.len)
-		ports_log(store_ports(estate->store), LOG_LEVEL_WARN, "estate",
-		    "The HSMs in %s have inconsistent users. In a backup or on a new HSM, these "
-		    "users might be missing or outdated: %s",
-		    cluster_id, bytes_text(&left_out));
-	bytes_done(&left_out);
-	if (rc != 0)
-		return rc;
-	frozen->source = members[0].row.id;
-	frozen->copy = copy.row.id;
-	return 0;
-}
-
-static int copy_one(struct estate *estate, const struct partition *source,
-    const struct lacks *lacks, struct frozen *frozen, struct error *err)
+static int save_origin(struct estate *estate, const struct frozen *frozen,
+    const struct lacks *lacks, struct error *err)
 {
 	struct backup_origin origin = {.lacks = *lacks};
-	struct partition copy;
 	struct hsm_row hsm;
 	bool found = false;
-	int rc = partition_copy(estate->store, source->row.id, source->row.type, &copy, err);
+	const int rc = store_hsm_by_partition(estate->store, frozen->source, &hsm, &found, err);
 
-	if (rc != 0)
-		return rc;
-	frozen->source = source->row.id;
-	frozen->copy = copy.row.id;
-	if (lacks->count > 0)
-		rc = store_hsm_by_partition(estate->store, source->row.id, &hsm, &found, err);
 	if (rc != 0 || !found)
 		return rc;
 	memcpy(origin.hsm_id, hsm.hsm_id, sizeof(origin.hsm_id));
-	return origin_save(estate, hsm.cluster_id, copy.row.id, COPY_BACKUP, &origin, err);
+	return origin_save(estate, hsm.cluster_id, frozen->copy, &origin, err);
+}
+
+static bool are_inconsistent(const struct lacks *lacks, size_t count)
+{
+	for (size_t i = 0; i < count; i++) {
+		if (lacks[i].count > 0)
+			return true;
+	}
+	return false;
 }
 
 /*
- * Creates the contents of a backup. If the HSMs are inconsistent, the backup gets their most recent
- * data by default. In strict mode, which follows AWS more closely, the worst HSM is copied.
+ * Copies one of the HSMs. If they are inconsistent, strict mode copies the worst HSM.
  *
  * A background backup can run inside any localhsm program. We therefore check for strict mode in
  * the database's settings, and ignore the current program's own configuration.
  */
-static int copy_members(struct estate *estate, const char *cluster_id, struct partition *members,
-    size_t count, struct frozen *frozen, struct error *err)
+static int copy_member(struct estate *estate, const struct partition *members, size_t count,
+    const struct lacks *lacks, struct frozen *frozen, struct error *err)
 {
-	struct lacks lacks[CLUSTER_HSMS_MAX] = {{NULL, 0}};
-	int rc = partition_find_lacks(members, count, lacks, err);
-	const size_t chosen = partition_choose_source(lacks, count);
-	const bool disagree = rc == 0 && lacks[chosen].count > 0;
-	const bool is_for_hsm = frozen->scope == BACKUP_FOR_NEW_HSM;
+	static const struct lacks none;
+	const bool prefers_best = are_inconsistent(lacks, count) && !estate_is_strict(estate);
+	struct source source = {.index = 0};
+	const struct partition_row *row;
+	struct partition copy;
+	int rc = 0;
 
-	if (disagree && !estate_is_strict(estate)) {
-		rc = merge(estate, cluster_id, members, count, frozen, err);
-		if (rc == 0)
-			rc = origin_save(estate, cluster_id, frozen->copy,
-			    is_for_hsm ? COPY_NEW_HSM : COPY_BACKUP,
-			    &(struct backup_origin){.hsm_id = ""}, err);
-	} else if (disagree && !is_for_hsm && !guess_holds_for_service(GUESS_BACKUP_OF_ONE)) {
-		/*
-		 * It is unknown whether AWS merges inconsistent HSMs in a backup, and the user has
-		 * told localhsm to assume that it does. Merge the data without warning that AWS
-		 * might behave differently.
-		 */
-		rc = merge(estate, cluster_id, members, count, frozen, err);
-	} else if (rc == 0) {
-		rc = copy_one(estate, &members[chosen], &lacks[chosen], frozen, err);
-	}
-	for (size_t i = 0; i < count; i++)
-		lacks_done(&lacks[i]);
-	return rc;
+	if (prefers_best)
+		rc = choose_best(members, count, frozen->partition, &source, err);
+	else
+		source.index = partition_choose_source(lacks, count);
+	if (rc != 0)
+		return rc;
+	row = &members[source.index].row;
+	rc = partition_copy(estate->store, row->id, row->type, &copy, err);
+	if (rc != 0)
+		return rc;
+	frozen->source = row->id;
+	frozen->copy = copy.row.id;
+	/* What a complete HSM lacks, such as a deregistered trust anchor, was removed on purpose.
+	 */
+	if (source.is_complete)
+		return save_origin(estate, frozen, &none, err);
+	return prefers_best || lacks[source.index].count > 0
+		   ? save_origin(estate, frozen, &lacks[source.index], err)
+		   : 0;
 }
 
 int estate_freeze(struct estate *estate, const struct cluster_row *cluster, int64_t partition,
     enum backup_scope scope, int64_t *copy, struct error *err)
 {
 	struct partition members[CLUSTER_HSMS_MAX];
+	struct lacks lacks[CLUSTER_HSMS_MAX] = {{NULL, 0}};
 	struct frozen frozen = {.partition = partition, .scope = scope};
 	size_t count = 1;
 	int rc;
@@ -194,7 +150,11 @@ int estate_freeze(struct estate *estate, const struct cluster_row *cluster, int6
 		 ? partition_open(estate->store, partition, members, err)
 		 : open_members(estate, cluster, partition, members, &count, err);
 	if (rc == 0)
-		rc = copy_members(estate, cluster->cluster_id, members, count, &frozen, err);
+		rc = partition_find_lacks(members, count, lacks, err);
+	if (rc == 0)
+		rc = copy_member(estate, members, count, lacks, &frozen, err);
+	for (size_t i = 0; i < count; i++)
+		lacks_done(&lacks[i]);
 	if (rc == 0) {
 		*copy = frozen.copy;
 		estate->whole->frozen = frozen;

@@ -93,36 +93,27 @@ static void write_lacks(const struct backup_origin *origin, struct bytes *out)
 		bytes_append_format(out, ", and %zu more", lacks->count - LOGGED_MAX);
 }
 
-static bool is_merge(const struct backup_origin *origin)
-{
-	return origin->hsm_id[0] == '\0';
-}
-
 /*
- * Logs that a backup or a new HSM was created from inconsistent HSMs. If the 'strict' setting has
- * changed since the backup was made, the message says so.
+ * Logs that a backup or a new HSM was created from inconsistent HSMs. A copy that lacks nothing is
+ * the leniency MERGED_BACKUP, which strict mode meets only in a backup that was taken earlier.
  */
 static void log_copy(struct estate *estate, enum copy_kind kind, const char *cluster_id,
     const struct backup_origin *origin)
 {
 	const struct copy_logger *logger = &estate->whole->copy_logger;
-	const bool is_strict = estate_is_strict(estate);
 	struct bytes warning = BYTES_INIT;
 
-	if (is_merge(origin) && !is_strict) {
+	if (origin->lacks.count == 0 && !estate_is_strict(estate)) {
 		logger->log(logger->context, kind, NULL);
 		return;
 	}
 	bytes_append_format(&warning, "%s of %s ", subjects[kind], cluster_id);
-	if (is_merge(origin))
+	if (origin->lacks.count == 0)
 		bytes_append_text(&warning,
-		    "contains merged data from inconsistent HSMs, because strict mode "
-		    "was off when the backup was created. AWS might copy only one HSM");
+		    "comes from a backup of inconsistent HSMs that was taken while strict mode was "
+		    "off. On AWS, such a backup might be a copy of an outdated HSM");
 	else
 		write_lacks(origin, &warning);
-	if (!is_merge(origin) && !is_strict)
-		bytes_append_text(
-		    &warning, ". The backup was created in strict mode, which copies only one HSM");
 	if (!bytes_failed(&warning))
 		logger->log(logger->context, kind, bytes_text(&warning));
 	bytes_done(&warning);
@@ -134,21 +125,20 @@ static int record_copy(struct estate *estate, enum copy_kind kind, const char *c
 	struct bytes text = BYTES_INIT;
 	int rc;
 
-	if (!is_merge(origin) && origin->lacks.count == 0)
-		return 0;
 	if (estate->whole->copy_logger.log)
 		log_copy(estate, kind, cluster_id, origin);
 	if (estate->whole->journal != JOURNAL_ON)
 		return 0;
 	rc = print(origin, &text, err);
 	if (rc == 0)
-		rc = store_note_add(estate->store, is_merge(origin) ? NOTE_MERGE : NOTE_LACKS,
-		    cluster_id, bytes_text(&text), kind, err);
+		rc =
+		    store_note_add(estate->store, origin->lacks.count > 0 ? NOTE_LACKS : NOTE_MERGE,
+			cluster_id, bytes_text(&text), kind, err);
 	bytes_done(&text);
 	return rc;
 }
 
-int origin_save(struct estate *estate, const char *cluster_id, int64_t frozen, enum copy_kind kind,
+int origin_save(struct estate *estate, const char *cluster_id, int64_t frozen,
     const struct backup_origin *origin, struct error *err)
 {
 	struct bytes text = BYTES_INIT;
@@ -157,7 +147,7 @@ int origin_save(struct estate *estate, const char *cluster_id, int64_t frozen, e
 	if (rc == 0)
 		rc = store_origin_put(estate->store, frozen, bytes_text(&text), err);
 	bytes_done(&text);
-	return rc != 0 ? rc : record_copy(estate, kind, cluster_id, origin, err);
+	return rc != 0 ? rc : record_copy(estate, COPY_BACKUP, cluster_id, origin, err);
 }
 
 /* Reporting that a new HSM was restored from a backup of an inconsistent cluster */
@@ -231,15 +221,17 @@ int origin_record_restore(struct estate *estate, const struct cluster_row *clust
 	const enum copy_kind kind = kind_of(cluster, backup);
 	struct backup_origin origin;
 	char *text = NULL;
+	bool lacked_nothing;
 	int rc = store_origin_get(estate->store, backup->partition, &text, err);
 
 	if (rc != 0 || !text)
 		return rc;
 	rc = origin_parse(text, &origin, err);
+	lacked_nothing = origin.lacks.count == 0;
 	if (rc == 0)
 		rc = remove_keys_synced_later(
 		    estate, cluster->cluster_id, kind, made, &origin.lacks, err);
-	if (rc == 0)
+	if (rc == 0 && (lacked_nothing || origin.lacks.count > 0))
 		rc = record_copy(estate, kind, cluster->cluster_id, &origin, err);
 	lacks_done(&origin.lacks);
 	free(text);

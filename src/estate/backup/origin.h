@@ -1,7 +1,6 @@
 /*
- * If a cluster's HSMs are inconsistent, a backup contains either their merged data or the data of
- * one HSM. A struct backup_origin records which method was used. It is stored with the backup, so
- * that localhsm can tell the user when the backup is restored.
+ * If a cluster's HSMs are inconsistent, a struct backup_origin records which HSM a backup copied.
+ * It is stored with the backup, so that localhsm can tell the user when the backup is restored.
  */
 #ifndef LOCALHSM_ESTATE_BACKUP_ORIGIN_H
 #define LOCALHSM_ESTATE_BACKUP_ORIGIN_H
@@ -9,9 +8,12 @@
 #include "estate/private.h"
 
 struct backup_origin {
-	/* The HSM that was copied, or "" if all HSMs were merged. */
+	/* The HSM that was copied, or "" in a backup in which an earlier release merged the HSMs.
+	 */
 	char hsm_id[RESOURCE_ID_MAX + 1];
-	struct lacks lacks; /* The users, keys, and settings that the copied HSM was missing. */
+	/* The users, keys, and settings that the HSM was missing. Empty if the backup has them all.
+	 */
+	struct lacks lacks;
 };
 
 /*
@@ -19,7 +21,7 @@ struct backup_origin {
  * journal. 'frozen' is the ID of the partition that contains the backup's data.
  */
 MUST_CHECK int origin_save(struct estate *estate, const char *cluster_id, int64_t frozen,
-    enum copy_kind kind, const struct backup_origin *origin, struct error *err);
+    const struct backup_origin *origin, struct error *err);
 /*
  * Reports that a new HSM was restored from a backup of inconsistent HSMs. The report goes to the
  * log and the journal. Does nothing for other backups. 'made' is the new HSM's partition.

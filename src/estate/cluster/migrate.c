@@ -8,8 +8,6 @@
 
 #include "base/error.h"
 #include "base/guess.h"
-#include "base/leniency.h"
-#include "base/ports.h"
 #include "base/time.h"
 #include "localhsm/fault.h"
 #include "partition/partition.h"
@@ -75,7 +73,7 @@ static int find_backup(struct estate *estate, const char *backup_id, struct back
 	return rc;
 }
 
-/* Whether the HSMs disagreed when the backup was taken, so that it may equal none of them. */
+/* Sets *differ if the HSMs were inconsistent when the backup was taken. */
 static int is_of_differing_hsms(
     struct estate *estate, const struct backup_row *backup, bool *differ, struct error *err)
 {
@@ -148,8 +146,7 @@ int estate_record_client(
 
 /*
  * Sets *is_idle if the cluster has been unused for too long to migrate, but not for long enough to
- * be exempt. A cluster that isn't a clone had a client when it was activated, but that connection
- * is not recorded. A clone that was never used becomes exempt 14 days after its creation.
+ * be exempt. If no connection is recorded, the time counts from the creation of the oldest HSM.
  */
 static int find_idle(struct estate *estate, const struct cluster_row *cluster, int64_t began,
     bool *is_idle, struct error *err)
@@ -158,7 +155,7 @@ static int find_idle(struct estate *estate, const struct cluster_row *cluster, i
 	size_t count = 0, logins = 0;
 	int64_t used = 0;
 	int rc = topology_last_use(estate->store, cluster->cluster_id, CLIENT_ANY_SDK, &used, err);
-	const bool counts_from_creation = used == 0 && cluster->source_backup_id[0] == '\0';
+	const bool counts_from_creation = used == 0;
 
 	if (rc == 0)
 		rc = store_hsm_list(estate->store, cluster->cluster_id, &hsms, &count, err);
@@ -168,23 +165,7 @@ static int find_idle(struct estate *estate, const struct cluster_row *cluster, i
 		rc = store_login_count(estate->store, hsms[i].partition, &logins, err);
 	}
 	free(hsms);
-	*is_idle = logins == 0 && used <= began - CLIENT_WINDOW &&
-		   (used != 0 ? used : cluster->created) > began - EXEMPT_AFTER;
-	return rc;
-}
-
-/* The command names the leniency. The steps belong to no command, and read the setting. */
-static int warn_of_idle(struct estate *estate, const struct cluster_row *cluster, struct error *err)
-{
-	struct error refusal = ERROR_INIT;
-	bool is_idle = false;
-	int rc = find_idle(estate, cluster, store_monotonic_now(estate->store), &is_idle, err);
-
-	if (rc == 0 && is_idle && leniency_check(LENIENCY_IDLE_MIGRATION, &refusal) != 0)
-		ports_log(store_ports(estate->store), LOG_LEVEL_WARN, "estate",
-		    "The migration of %s will be rolled back, because no client has connected in "
-		    "the last 7 days. Connect a client, and start the migration again",
-		    cluster->cluster_id);
+	*is_idle = logins == 0 && used <= began - CLIENT_WINDOW && used > began - EXEMPT_AFTER;
 	return rc;
 }
 
@@ -197,8 +178,6 @@ int estate_begin_migration(struct estate *estate, struct cluster_row *cluster, s
 
 	if (rc == 0 && !found)
 		rc = error_raise(err, ERR_INTERNAL, "a cluster to migrate has no HSM");
-	if (rc == 0)
-		rc = warn_of_idle(estate, cluster, err);
 	if (rc == 0)
 		rc = estate_take_backup(
 		    estate, cluster, hsm.partition, BACKUP_OF_CLUSTER, &backup, err);
@@ -327,7 +306,10 @@ static int finish(
 	return rc == 0 ? estate_back_up(estate, cluster->cluster_id, err) : rc;
 }
 
-/* If the HSMs disagreed, all new ones are filled from the first backup, and so agree. */
+/*
+ * Each new HSM gets the contents of the HSM that it replaces. Strict mode assumes the worst case
+ * for inconsistent HSMs, in which all new HSMs are restored from the first backup.
+ */
 static int migrate_hsm(struct estate *estate, struct cluster_row *cluster,
     const struct hsm_row *hsm, struct error *err)
 {
@@ -341,7 +323,7 @@ static int migrate_hsm(struct estate *estate, struct cluster_row *cluster,
 		rc = keep_own_backup(estate, hsm, &own, err);
 	if (rc == 0)
 		rc = find_backup(estate, cluster->rollback_backup, &first, &found, err);
-	if (rc == 0 && found)
+	if (rc == 0 && found && estate_is_strict(estate))
 		rc = is_of_differing_hsms(estate, &first, &differ, err);
 	if (rc == 0)
 		rc = estate_swap_hsm(
@@ -394,12 +376,13 @@ static int step_forth(struct estate *estate, struct cluster_row *cluster, struct
 	bool is_idle = false;
 	int rc = estate_find_obstacle(estate, cluster->cluster_id, began, &obstacle, err);
 
-	if (rc == 0 && !obstacle && estate_is_strict(estate))
+	if (rc == 0 && !obstacle)
 		rc = find_idle(estate, cluster, began, &is_idle, err);
 	if (rc != 0)
 		return rc;
 	if (is_idle)
-		obstacle = "no client has connected to the cluster in the last 7 days";
+		obstacle = "no client has connected to the cluster in the last 7 days. Connect a "
+			   "client, and start the migration again";
 	if (!obstacle)
 		return step(estate, cluster, HSM_TYPE_HSM2M_MEDIUM, err);
 	rc = enter_rollback(estate, cluster, CLUSTER_PENDING_ROLLBACK, err);

@@ -56,26 +56,6 @@ static int check_hsms(
 	return rc;
 }
 
-/* The merge cannot decide about these users. AWS, which merges nothing, does not refuse. */
-static int check_users(struct estate *estate, const struct cluster_row *cluster, struct error *err)
-{
-	struct bytes names = BYTES_INIT;
-	struct hsm_row hsm;
-	bool found = false;
-	int rc = estate_find_active_hsm(estate, cluster->cluster_id, &hsm, &found, err);
-
-	if (rc == 0 && found)
-		rc = estate_find_left_out(estate, cluster, hsm.partition, &names, err);
-	if (rc == 0 && names.len > 0)
-		rc = error_raisef(err, ERR_API_INVALID_REQUEST,
-		    "The HSMs of cluster '%s' have inconsistent users. A migration would lose "
-		    "changes to these users: %.199s. Run 'localhsm check', and make the repairs "
-		    "that it lists first.",
-		    cluster->cluster_id, bytes_text(&names));
-	bytes_done(&names);
-	return rc;
-}
-
 static int check_change(const struct cluster_row *cluster, enum hsm_type type, struct error *err)
 {
 	if (!estate_is_settled(cluster))
@@ -93,9 +73,7 @@ static int check_migration(
 {
 	int rc = check_change(cluster, HSM_TYPE_HSM2M_MEDIUM, err);
 
-	if (rc == 0)
-		rc = check_hsms(estate, cluster, HSM_TYPE_HSM2M_MEDIUM, err);
-	return rc == 0 && !estate_is_strict(estate) ? check_users(estate, cluster, err) : rc;
+	return rc == 0 ? check_hsms(estate, cluster, HSM_TYPE_HSM2M_MEDIUM, err) : rc;
 }
 
 /* An HSM that broke is replaced with the others. */

@@ -74,7 +74,7 @@ int estate_fill(struct estate *estate, const struct cluster_row *cluster, enum h
 
 	if (rc == 0)
 		rc = has_member ? estate_take_backup(estate, cluster, member.partition,
-				      BACKUP_FOR_NEW_HSM, &backup, err)
+				      BACKUP_OF_CLUSTER, &backup, err)
 				: estate_latest_backup(estate, cluster, &backup, err);
 	if (rc == 0)
 		rc = estate_restore_hsm(estate, cluster, &backup, type, hsm_id, &made, err);

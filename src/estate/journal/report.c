@@ -214,14 +214,16 @@ static int assign_changes(struct journal_report *report, const struct journal_ro
 }
 
 /*
- * Adds a note to the report that localhsm merged the data of inconsistent HSMs, which AWS might not
- * do. If the merge happened during a command, the note is listed under that command.
+ * Reports that a copy of inconsistent HSMs lost nothing, although it might on AWS. If the copy was
+ * made during a command, the leniency is listed under that command. A note that names no HSM comes
+ * from a release that merged the HSMs, and that had a separate leniency for new HSMs.
  */
 static int add_merge(struct journal_report *report, const struct journal_row *rows,
     const struct note_row *note, struct error *err)
 {
-	const char *merge_line = note->count == COPY_NEW_HSM ? GUESS_LENIENCY_MARK "MERGED_HSMS"
-							     : GUESS_LENIENCY_MARK "MERGED_BACKUP";
+	const char *merge_line = note->count == COPY_NEW_HSM && note->name[0] == '\n'
+				     ? GUESS_LENIENCY_MARK "MERGED_HSMS"
+				     : GUESS_LENIENCY_MARK "MERGED_BACKUP";
 	char **lines = &report->other_guesses;
 
 	for (size_t i = 0; note->entry != 0 && i < report->n_commands; i++) {

@@ -51,7 +51,9 @@ static int by_item_then_age(const void *one, const void *other)
 	return by_item(a, b) != 0 ? by_item(a, b) : COMPARE(b->number, a->number);
 }
 
-static struct logged_change change_of(const struct change_log *log, const struct audit_row *row)
+/* 'logs' has, for each HSM, the ID of the partition whose events count as that HSM's events. */
+static struct logged_change change_of(
+    const struct change_log *log, const int64_t *logs, const struct audit_row *row)
 {
 	struct logged_change change = {.opcode = row->opcode, .number = row->number, .at = row->at};
 
@@ -62,8 +64,8 @@ static struct logged_change change_of(const struct change_log *log, const struct
 	else
 		change.quorum = row->public_handle;
 	for (size_t i = 0; i < log->count; i++) {
-		if (log->members[i].row.id == row->partition)
-			change.logged_by = MEMBER_BIT(i);
+		if (logs[i] == row->partition)
+			change.logged_by |= MEMBER_BIT(i);
 	}
 	return change;
 }
@@ -82,20 +84,47 @@ static bool belongs_to(const struct logged_change *event, const struct logged_ch
 		       event->number + 1 == change->number));
 }
 
-/* Groups audit events, which are sorted newest first, into changes. */
+/*
+ * Returns the ID of the partition whose backup the event at 'index' restored, or 0 if that is
+ * unknown. It is known if the restore's two events directly follow those of the backup.
+ */
+static int64_t find_original(const struct change_log *log, size_t index)
+{
+	const struct audit_row *restore = &log->events[index], *backup = restore + 1;
+
+	return index + 1 < log->n_events && backup->opcode == AUDIT_BACKUP_END &&
+		       backup->number + 2 == restore->number && backup->at == restore->at
+		   ? backup->partition
+		   : 0;
+}
+
+/*
+ * Groups audit events, which are sorted newest first, into changes. Before an HSM joined, it has
+ * the history of the HSM that it is a copy of. That doesn't apply to policies, or a missed quorum
+ * value would disqualify all later HSMs.
+ */
 static void add_changes(struct change_log *log)
 {
-	uint32_t joined = MEMBER_BIT(log->count) - 1;
+	uint32_t joined = MEMBER_BIT(log->count) - 1, has_history = joined;
 	struct logged_change *last = NULL;
+	int64_t logs[CLUSTER_HSMS_MAX];
 
+	for (size_t member = 0; member < log->count; member++)
+		logs[member] = log->members[member].row.id;
 	for (size_t i = 0; i < log->n_events; i++) {
-		struct logged_change event = change_of(log, &log->events[i]);
+		struct logged_change event = change_of(log, logs, &log->events[i]);
 
 		if (event.opcode == AUDIT_BACKUP_END)
 			continue;
 		if (event.opcode == AUDIT_RESTORE_END) {
-			if (joined & event.logged_by)
-				log->joined[__builtin_ctz(event.logged_by)] = event.number;
+			for (size_t member = 0; member < log->count; member++) {
+				if (!(event.logged_by & MEMBER_BIT(member)))
+					continue;
+				if (joined & MEMBER_BIT(member))
+					log->joined[member] = event.number;
+				logs[member] = find_original(log, i);
+				has_history &= logs[member] != 0 ? ~0U : ~MEMBER_BIT(member);
+			}
 			joined &= ~event.logged_by;
 			continue;
 		}
@@ -103,7 +132,8 @@ static void add_changes(struct change_log *log)
 			event.logged_by |= last->logged_by;
 		else
 			last = &log->changes[log->n_changes++];
-		event.absent = joined & ~event.logged_by;
+		event.absent = (is_among(event.opcode, POLICY_CHANGES) ? joined : has_history) &
+			       ~event.logged_by;
 		*last = event;
 	}
 	for (size_t i = 0; i < log->n_changes; i++) {

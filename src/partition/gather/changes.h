@@ -4,7 +4,8 @@
  *
  * An HSM has missed a change if it joined the cluster before the change, could have applied the
  * change, and didn't log it. The last entry about an item proves nothing by itself, because an HSM
- * can miss one change and still receive the next.
+ * can miss one change and still receive the next. A new HSM has also missed the changes to users
+ * and keys that the HSM from which it was copied had missed.
  *
  * Set 'members' and 'count', and zero the other fields. Call change_log_read() before any function
  * that can't fail, and call change_log_done() at the end. A set of HSMs is a bit mask of indexes

@@ -1,11 +1,7 @@
-/*
- * This file merges the users, keys, and settings of a cluster's HSMs. The merge starts from a copy
- * of one HSM, and then applies the changes that only the other HSMs have.
- */
+/* This file finds out whether a user or a key was deleted on some HSM of a cluster. */
 #include "partition/gather/gather.h"
 
-#include "base/error.h"
-#include "partition/private.h"
+#include "store/rows/estate.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -40,107 +36,33 @@ bool gathering_was_deleted(const struct audit_words *events, const char *usernam
 	return last && last->opcode == (username ? AUDIT_DELETE_USER : AUDIT_TOMBSTONE_OBJECT);
 }
 
-static bool needs_quorum(const struct partition *partition, enum quorum_service service)
+static int has_item(struct store *store, int64_t partition, const char *username, uint64_t handle,
+    bool *found, struct error *err)
 {
-	return partition->row.quorum[service] >= QUORUM_MIN;
+	struct user_row user;
+	struct key_row key;
+
+	return username ? store_user_get(store, partition, username, &user, found, err)
+			: store_key_get(store, partition, handle, &key, found, err);
 }
 
-unsigned gathering_highest_value(const struct gathering *gathering, enum quorum_service service)
+int gathering_is_everywhere(const struct partition *partition, const char *username,
+    uint64_t handle, bool *is_everywhere, struct error *err)
 {
-	unsigned highest = 0;
+	struct store *store = partition->store;
+	struct hsm_row own, *hsms = NULL;
+	size_t count = 0;
+	bool found = false;
+	int rc = store_hsm_by_partition(store, partition->row.id, &own, &found, err);
 
-	for (size_t i = 0; i < gathering->count; i++) {
-		if (gathering->members[i].row.quorum[service] > highest)
-			highest = gathering->members[i].row.quorum[service];
+	if (rc == 0 && found)
+		rc = store_hsm_list(store, own.cluster_id, &hsms, &count, err);
+	*is_everywhere = true;
+	for (size_t i = 0; rc == 0 && *is_everywhere && i < count; i++) {
+		if (hsms[i].partition != 0)
+			rc = has_item(
+			    store, hsms[i].partition, username, handle, is_everywhere, err);
 	}
-	return highest;
-}
-
-bool gathering_needs_quorum(const struct gathering *gathering, enum quorum_service service)
-{
-	return gathering_highest_value(gathering, service) >= QUORUM_MIN;
-}
-
-size_t partition_choose_merge_base(const struct partition *members, size_t count)
-{
-	size_t best = 0, most = 0;
-
-	for (size_t i = 0; i < count; i++) {
-		size_t services = 0;
-
-		for (enum quorum_service service = 0; service < QUORUM_VALUES; service++)
-			services += needs_quorum(&members[i], service);
-		if (services > most) {
-			most = services;
-			best = i;
-		}
-	}
-	return best;
-}
-
-int gathering_has_same_keys(
-    const struct partition *members, size_t count, bool *same, struct error *err)
-{
-	const struct partition *first = members;
-	struct key_fingerprint wanted, own;
-	int rc = store_key_fingerprint(first->store, first->row.id, &wanted, err);
-
-	*same = true;
-	for (size_t i = 1; rc == 0 && *same && i < count; i++) {
-		int64_t member = members[i].row.id;
-		struct key_ref *refs = NULL;
-		size_t n_differing = 0;
-
-		rc = store_key_fingerprint(first->store, member, &own, err);
-		if (rc == 0)
-			rc = store_key_list_differing(
-			    first->store, first->row.id, member, &refs, &n_differing, err);
-		*same = own.count == wanted.count && own.sum == wanted.sum && !n_differing;
-		free(refs);
-	}
-	return rc;
-}
-
-static int gather_users_and_keys(struct gathering *gathering, struct error *err)
-{
-	struct audit_words events = {NULL, 0};
-	int rc = store_audit_words_of_keys(gathering->into->store, gathering->members[0].row.id,
-	    GATHER_KEY_LIFECYCLE, &events, err);
-
-	if (rc == 0)
-		rc = gather_deleted_keys(gathering, &events, err);
-	if (rc == 0)
-		rc = gather_users(gathering, err);
-	if (rc == 0)
-		rc = gather_keys(gathering, &events, err);
-	free(events.items);
-	return rc;
-}
-
-int partition_gather(const struct partition *members, size_t count, struct partition *into,
-    struct bytes *left_out, struct error *err)
-{
-	struct gathering gathering = {members, count, into, left_out, .log = {members, count}};
-	bool same = false;
-	int rc;
-
-	if (count < 2)
-		return 0;
-	rc = gathering_has_same_keys(members, count, &same, err);
-	if (rc == 0)
-		rc = same ? gather_users(&gathering, err) : gather_users_and_keys(&gathering, err);
-	change_log_done(&gathering.log);
-	return rc != 0 ? rc : gather_policies(&gathering, err);
-}
-
-int partition_find_left_out(
-    const struct partition *members, size_t count, struct bytes *left_out, struct error *err)
-{
-	struct partition first = members[0];
-	struct gathering gathering = {
-	    members, count, &first, left_out, .is_dry_run = true, .log = {members, count}};
-	int rc = gather_users(&gathering, err);
-
-	change_log_done(&gathering.log);
+	free(hsms);
 	return rc;
 }

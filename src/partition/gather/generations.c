@@ -78,7 +78,7 @@ static void replay_event(struct replay *replay, struct replayed_hsm *hsm, int op
 		hsm->generation = hsm->spreads_namesake ? GENERATION_UNKNOWN : replay->generation;
 		break;
 	default:
-		/* A backup copies the HSM that logs it, or one that has changed the user. */
+		/* A backup copies the HSM that logs it. A stored merge can have any HSM's user. */
 		hsm->spreads_namesake = hsm->generation != replay->generation;
 	}
 }

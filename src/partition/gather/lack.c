@@ -98,6 +98,37 @@ static int survey_users(const struct survey *survey, struct error *err)
 	return rc;
 }
 
+/*
+ * Sets *best to the index of the HSM in 'holders' that has the best version of a key. A version in
+ * which an attribute has been changed irreversibly is always preferred.
+ */
+static int choose_key(struct change_log *log, const struct audit_words *events, uint64_t handle,
+    uint32_t holders, size_t *best, struct error *err)
+{
+	uint32_t unextractable = 0, trusted_only = 0, unmodifiable = 0;
+	int rc = change_log_read(log, err);
+
+	for (size_t i = 0; rc == 0 && i < log->count; i++) {
+		struct key_object key;
+
+		if (!(holders & MEMBER_BIT(i)))
+			continue;
+		rc = partition_token_key_load(&log->members[i], handle, &key, err);
+		if (rc != 0)
+			break;
+		unextractable |= key_view_flag(&key.view, ATTR_EXTRACTABLE) ? 0 : MEMBER_BIT(i);
+		trusted_only |=
+		    key_view_flag(&key.view, ATTR_WRAP_WITH_TRUSTED) ? MEMBER_BIT(i) : 0;
+		unmodifiable |= key_view_flag(&key.view, ATTR_MODIFIABLE) ? 0 : MEMBER_BIT(i);
+		key_object_done(&key);
+	}
+	holders = members_prefer(members_prefer(holders, unextractable), trusted_only);
+	if (rc == 0)
+		*best = change_log_choose_key(
+		    log, events, handle, members_prefer(holders, unmodifiable));
+	return rc;
+}
+
 static int survey_key(const struct survey *survey, const struct merged_key *key,
     const struct audit_words *events, struct error *err)
 {
@@ -116,7 +147,7 @@ static int survey_key(const struct survey *survey, const struct merged_key *key,
 		holders |= has[i] ? MEMBER_BIT(i) : 0;
 	}
 	if (rc == 0 && key->differs)
-		rc = gathering_choose_key(survey->log, events, key->handle, holders, &last, err);
+		rc = choose_key(survey->log, events, key->handle, holders, &last, err);
 	for (size_t i = 0; rc == 0 && is_deleted && i < survey->count; i++) {
 		if (has[i])
 			rc = add(survey, i, LACK_KEY_DELETION, key->handle, rows[i].label, err);
@@ -134,13 +165,40 @@ static int survey_key(const struct survey *survey, const struct merged_key *key,
 	return rc;
 }
 
+/*
+ * Sets *same if all HSMs have the same versions of the same keys. In that case, the caller can skip
+ * reading the audit logs.
+ */
+static int have_same_keys(
+    const struct partition *members, size_t count, bool *same, struct error *err)
+{
+	const struct partition *first = members;
+	struct key_fingerprint wanted, own;
+	int rc = store_key_fingerprint(first->store, first->row.id, &wanted, err);
+
+	*same = true;
+	for (size_t i = 1; rc == 0 && *same && i < count; i++) {
+		int64_t member = members[i].row.id;
+		struct key_ref *refs = NULL;
+		size_t n_differing = 0;
+
+		rc = store_key_fingerprint(first->store, member, &own, err);
+		if (rc == 0)
+			rc = store_key_list_differing(
+			    first->store, first->row.id, member, &refs, &n_differing, err);
+		*same = own.count == wanted.count && own.sum == wanted.sum && !n_differing;
+		free(refs);
+	}
+	return rc;
+}
+
 static int survey_keys(const struct survey *survey, struct error *err)
 {
 	const struct partition *first = survey->members;
 	struct merged_keys keys = {NULL, 0};
 	struct audit_words events = {NULL, 0};
 	bool same = false;
-	int rc = gathering_has_same_keys(survey->members, survey->count, &same, err);
+	int rc = have_same_keys(survey->members, survey->count, &same, err);
 
 	if (rc != 0 || same)
 		return rc;
@@ -189,6 +247,15 @@ struct hsm_certificates {
 	size_t n_anchors, n_certificates;
 };
 
+static bool has_anchor(const struct anchor_row *anchors, size_t count, const char *certificate)
+{
+	for (size_t i = 0; i < count; i++) {
+		if (strcmp(anchors[i].certificate, certificate) == 0)
+			return true;
+	}
+	return false;
+}
+
 static bool has_certificate(const struct hsm_certificates *own, const struct certificate *wanted)
 {
 	for (size_t i = 0; i < own->n_certificates; i++) {
@@ -206,7 +273,7 @@ static int compare_certificates(const struct survey *survey, size_t member,
 	for (size_t i = 0; rc == 0 && i < other->n_anchors; i++) {
 		const struct anchor_row *anchor = &other->anchors[i];
 
-		if (!gathering_has_anchor(own->anchors, own->n_anchors, anchor->certificate))
+		if (!has_anchor(own->anchors, own->n_anchors, anchor->certificate))
 			rc = add_numbered(survey, member, LACK_ANCHOR, anchor->reference, err);
 	}
 	for (size_t i = 0; rc == 0 && i < other->n_certificates; i++) {
@@ -291,7 +358,7 @@ int partition_find_lacks(
 /*
  * Returns true if a difference shows that an HSM is outdated. A lower quorum value, a missing trust
  * anchor, or missing enforcement can also be a change that only this HSM has. The logs don't record
- * stored certificates, and locks are added to the copy afterward.
+ * stored certificates, and each HSM locks users by itself.
  */
 static bool is_outdated(const struct survey *survey, size_t member, const struct lack *lack)
 {
@@ -306,12 +373,31 @@ static bool is_outdated(const struct survey *survey, size_t member, const struct
 }
 
 /*
+ * Returns the HSMs that have no higher quorum value than the one that was set last. This finds a
+ * missed decrease even on an HSM that inherited the value from the HSM that it is a copy of.
+ */
+static uint32_t find_lowered(const struct survey *survey)
+{
+	uint32_t lowered = MEMBER_BIT(survey->count) - 1;
+
+	for (enum quorum_service service = 0; service < QUORUM_VALUES; service++) {
+		const unsigned last = change_log_quorum_value(survey->log, service);
+		uint32_t hsms = 0;
+
+		for (size_t i = 0; i < survey->count; i++)
+			hsms |= survey->members[i].row.quorum[service] <= last ? MEMBER_BIT(i) : 0;
+		lowered &= hsms ? hsms : lowered;
+	}
+	return lowered;
+}
+
+/*
  * A missed quorum value disqualifies an HSM even after it has been repaired, because a single admin
  * could have changed that HSM in the meantime.
  */
 static size_t choose_complete(const struct survey *survey)
 {
-	uint32_t complete = MEMBER_BIT(survey->count) - 1, lacks_certificate = 0;
+	uint32_t complete = find_lowered(survey), lacks_certificate = 0;
 	uint64_t policies = AUDIT_BIT(AUDIT_SET_M_VALUE);
 
 	for (size_t i = 0; i < survey->count; i++) {

@@ -16,18 +16,12 @@
 MUST_CHECK int partition_find_lacks(
     const struct partition *members, size_t count, struct lacks *lacks, struct error *err);
 
-/*
- * Finds an HSM that has missed no change, so that it can be copied whole instead of merging the
- * HSMs. Sets *index to 'count' if there is no such HSM.
- */
+/* Finds an HSM that has missed no change. Sets *index to 'count' if there is no such HSM. */
 MUST_CHECK int partition_find_complete(
     const struct partition *members, size_t count, size_t *index, struct error *err);
-/* Locks each user in the copy 'into' who is locked on the HSM 'from'. */
-MUST_CHECK int partition_keep_locks(
-    const struct partition *from, struct partition *into, struct error *err);
 
 /*
- * Returns the index of the HSM to back up when a cluster's HSMs are inconsistent. AWS doesn't
+ * Returns the index of the HSM that strict mode backs up if the HSMs are inconsistent. AWS doesn't
  * document its choice, so we assume the worst case: the HSM that is missing the most important
  * data. In a tie, the first HSM is chosen.
  */

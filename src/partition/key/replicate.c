@@ -1,6 +1,7 @@
 /* Keys move between clones of one HSM as masked objects: whole, and never in the clear. */
 #include "base/error.h"
 #include "base/guess.h"
+#include "partition/gather/gather.h"
 #include "partition/key/trace.h"
 #include "partition/private.h"
 
@@ -110,6 +111,18 @@ int partition_check_insertable(const struct partition *partition, const struct k
 	return rc != 0 || stands ? rc : check_new(partition, key, &outlook->keys, err);
 }
 
+/* Handles the insertion of a key that the HSM already has. */
+static int confirm(const struct partition *partition, const struct partition_session *session,
+    const struct key_view *key, struct error *err)
+{
+	bool is_everywhere = false;
+	const int rc = gathering_is_everywhere(partition, NULL, key->reference, &is_everywhere, err);
+
+	return rc != 0 || is_everywhere
+		   ? rc
+		   : partition_audit_key(partition, session, AUDIT_INSERT_MASKED_OBJECT, key, err);
+}
+
 int partition_insert_masked(struct partition *partition, struct partition_session *session,
     const struct key_object *key, struct error *err)
 {
@@ -124,8 +137,10 @@ int partition_insert_masked(struct partition *partition, struct partition_sessio
 		    partition, key, ERR_OWNER_MISSING, ERR_SHAREE_MISSING, err);
 	if (rc == 0)
 		rc = check_place(partition, key, &stands, err);
-	if (rc != 0 || stands)
+	if (rc != 0)
 		return rc;
+	if (stands)
+		return confirm(partition, session, &key->view, err);
 	rc = partition_count_keys(partition, session, &present, err);
 	if (rc == 0)
 		rc = check_new(partition, key, &present, err);

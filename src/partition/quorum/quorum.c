@@ -40,7 +40,7 @@ bool partition_user_approves(const struct user_row *user)
 }
 
 /* Registered or not: those who are not yet can do so whenever they like. */
-int partition_count_admins(const struct partition *partition, unsigned *count, struct error *err)
+static int count_admins(const struct partition *partition, unsigned *count, struct error *err)
 {
 	struct user_row *users = NULL;
 	size_t n = 0;
@@ -62,17 +62,8 @@ static int check_value(const struct partition *partition, unsigned value, struct
 		return 0;
 	if (value < QUORUM_MIN || value > QUORUM_MAX)
 		return error_raise(err, ERR_QUORUM_VALUE);
-	rc = partition_count_admins(partition, &admins, err);
+	rc = count_admins(partition, &admins, err);
 	return rc != 0 || value <= admins ? rc : error_raise(err, ERR_QUORUM_VALUE);
-}
-
-static int refuse_strictly(enum leniency_id id, enum error_code code, struct error *err)
-{
-	if (leniency_allows(id))
-		return 0;
-	error_raise(err, code);
-	(void)leniency_blame(id, err);
-	return (int)code;
 }
 
 /* AWS's own examples raise the value of user while that of quorum is 1. */
@@ -85,7 +76,18 @@ static int check_order(const struct partition *partition, enum quorum_service se
 
 	if (service == QUORUM_CLUSTER || guard == QUORUM_OFF || user <= guard)
 		return 0;
-	return refuse_strictly(LENIENCY_USER_ABOVE_QUORUM, ERR_QUORUM_VALUE, err);
+	error_raise(err, ERR_QUORUM_VALUE);
+	if (service == QUORUM_USER)
+		error_advise(err,
+		    "The quorum value for the 'user' service can't exceed the value for the "
+		    "'quorum' service, which is %u. First raise that value to %u.",
+		    guard, user);
+	else
+		error_advise(err,
+		    "The quorum value for the 'quorum' service can't be lower than the value for "
+		    "the 'user' service, which is %u. First lower that value to %u.",
+		    user, guard);
+	return ERR_QUORUM_VALUE;
 }
 
 static int check_unguarded(const struct partition *partition, enum quorum_service service,
@@ -301,9 +303,12 @@ int partition_check_unneeded_token(const struct partition *partition,
 
 	if (rc != 0)
 		return rc;
-	return refuse_strictly(service == QUORUM_QUORUM ? LENIENCY_QUORUM_TOKEN_WHILE_OFF
-							: LENIENCY_ADMIN_TOKEN_WHILE_OFF,
-	    ERR_QUORUM_OFF, err);
+	if (service == QUORUM_QUORUM)
+		return error_raise(err, ERR_QUORUM_OFF);
+	if (leniency_allows(LENIENCY_ADMIN_TOKEN_WHILE_OFF))
+		return 0;
+	error_raise(err, ERR_QUORUM_OFF);
+	return leniency_blame(LENIENCY_ADMIN_TOKEN_WHILE_OFF, err);
 }
 
 int partition_token_generate(struct partition *partition, const struct partition_session *session,

@@ -1,6 +1,7 @@
 /* Users move between clones of one HSM: whole, with the hash of the password and the public key. */
 #include "base/error.h"
 #include "base/guess.h"
+#include "partition/gather/gather.h"
 #include "partition/private.h"
 #include "partition/user/password.h"
 
@@ -41,7 +42,7 @@ bool partition_same_password(const struct user_row *a, const struct user_row *b)
 	       memcmp(a->verifier.hash, b->verifier.hash, sizeof(a->verifier.hash)) == 0;
 }
 
-bool partition_same_user(const struct user_row *a, const struct user_row *b)
+static bool same_user(const struct user_row *a, const struct user_row *b)
 {
 	return same_attributes(a, b) && partition_same_password(a, b);
 }
@@ -94,18 +95,35 @@ int partition_check_user_insertable(const struct partition *partition, const str
 	return rc != 0 ? rc : check_new(partition, more, err);
 }
 
-static int add_copy(struct partition *partition, const struct partition_session *session,
+static int audit_copy(const struct partition *partition, const struct partition_session *session,
     const struct user_copy *copy, struct error *err)
 {
 	const struct audit_entry entry = {
 	    .opcode = copy->row.role == ROLE_ADMIN ? AUDIT_CREATE_CO : AUDIT_CREATE_USER,
 	    .username = copy->row.name,
 	    .role = copy->row.role};
+
+	return partition_audit(partition, session, &entry, err);
+}
+
+static int add_copy(struct partition *partition, const struct partition_session *session,
+    const struct user_copy *copy, struct error *err)
+{
 	int rc = check_new(partition, 0, err);
 
 	if (rc == 0)
 		rc = store_user_add(partition->store, partition->row.id, &copy->row, err);
-	return rc != 0 ? rc : partition_audit(partition, session, &entry, err);
+	return rc != 0 ? rc : audit_copy(partition, session, copy, err);
+}
+
+/* Handles the insertion of a user whom the HSM already has. */
+static int confirm(const struct partition *partition, const struct partition_session *session,
+    const struct user_copy *copy, struct error *err)
+{
+	bool is_everywhere = false;
+	const int rc = gathering_is_everywhere(partition, copy->row.name, 0, &is_everywhere, err);
+
+	return rc != 0 || is_everywhere ? rc : audit_copy(partition, session, copy, err);
 }
 
 static int refuse_other(
@@ -143,8 +161,8 @@ int partition_user_insert(struct partition *partition, const struct partition_se
 		rc = store_user_get(
 		    partition->store, partition->row.id, copy->row.name, &standing, &found, err);
 	if (rc == 0 && found)
-		rc = partition_same_user(&standing, &copy->row)
-			 ? 0
+		rc = same_user(&standing, &copy->row)
+			 ? confirm(partition, session, copy, err)
 			 : refuse_other(&standing, &copy->row, err);
 	else if (rc == 0)
 		rc = add_copy(partition, session, copy, err);

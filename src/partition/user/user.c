@@ -159,7 +159,8 @@ int partition_user_create(struct partition *partition, const struct partition_se
 	return rc != 0 ? rc : partition_finish(partition, session, &entry, approval, err);
 }
 
-int partition_drop_shares(struct partition *partition, const char *name, struct error *err)
+/* Unshares the user's keys, so that a new user with the same name doesn't get them. */
+static int drop_shares(struct partition *partition, const char *name, struct error *err)
 {
 	struct key_query query = {.shared_with = name};
 	struct key_ref *refs = NULL;
@@ -221,7 +222,7 @@ int partition_user_delete(struct partition *partition, const struct partition_se
 	if (rc == 0)
 		rc = partition_spend(partition, session, approval, err);
 	if (rc == 0)
-		rc = partition_drop_shares(partition, name, err);
+		rc = drop_shares(partition, name, err);
 	if (rc == 0)
 		rc = store_user_remove(partition->store, partition->row.id, name, err);
 	return rc != 0 ? rc : partition_audit(partition, session, &entry, err);

@@ -69,7 +69,7 @@ MUST_CHECK int store_note_add(struct store *store, int kind, const char *cluster
 MUST_CHECK int store_note_label(struct store *store, const char *label, struct error *err);
 /*
  * These record types mark a backup that was taken while the cluster's HSMs were out of sync:
- * - NOTE_MERGE: The backup combined the contents of all HSMs.
+ * - NOTE_MERGE: The backup lacks nothing, because it copied a complete HSM or merged the HSMs.
  * - NOTE_LACKS: The backup copied one HSM, which was missing some objects.
  *
  * The records are stored in the journal. Their 'name' field is a serialized struct backup_origin,

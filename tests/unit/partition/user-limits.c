@@ -53,30 +53,6 @@ START_TEST(an_inventory_can_have_as_many_users_as_an_admin_can_create)
 }
 END_TEST
 
-/* Each of two HSMs has a user that the other is missing. Only the second run has room for both. */
-START_TEST(merging_hsms_leaves_out_a_user_who_does_not_fit)
-{
-	const struct user_row users[] = {{.name = "first", .role = ROLE_CRYPTO_USER},
-	    {.name = "second", .role = ROLE_CRYPTO_USER}};
-	struct partition members[2], merged;
-	struct bytes left_out = BYTES_INIT;
-	struct user_row row;
-	bool is_found = false;
-
-	succeed(fill_users(user_capacity() - 1 - (size_t)_i));
-	for (size_t i = 0; i < ARRAY_LENGTH(members); i++) {
-		succeed(partition_copy(store, hsm.row.id, hsm.row.type, &members[i], &err));
-		succeed(store_user_add(store, members[i].row.id, &users[i], &err));
-	}
-	succeed(partition_copy(store, members[0].row.id, hsm.row.type, &merged, &err));
-	succeed(partition_gather(members, ARRAY_LENGTH(members), &merged, &left_out, &err));
-	succeed(store_user_get(store, merged.row.id, "second", &row, &is_found, &err));
-	ck_assert_int_eq(is_found, _i == 1);
-	ck_assert_int_eq(left_out.len > 0, _i == 0);
-	bytes_done(&left_out);
-}
-END_TEST
-
 START_TEST(hsm1_has_no_certificates_or_trust_anchors)
 {
 	struct certificate *certificates = NULL;
@@ -136,7 +112,6 @@ int main(void)
 
 	tcase_add_checked_fixture(tests, setup_hsm1, teardown);
 	tcase_add_test(tests, an_inventory_can_have_as_many_users_as_an_admin_can_create);
-	tcase_add_loop_test(tests, merging_hsms_leaves_out_a_user_who_does_not_fit, 0, 2);
 	tcase_add_test(tests, hsm1_has_no_certificates_or_trust_anchors);
 	tcase_add_test(tests, trust_anchors_from_an_inventory_must_differ);
 	tcase_add_test(tests, registering_a_signing_key_requires_a_login);
