@@ -336,9 +336,6 @@ MUST_CHECK int key_export_reference_pem(struct connection *connection,
 MUST_CHECK int key_set_attribute(struct connection *connection, const struct key_filter *filter,
     const struct attribute_value *value, const struct quorum_approval *approval,
     struct error *err);
-/* Sets all of them or none. Not for token, and not for a key with a quorum. */
-MUST_CHECK int key_set_attributes(struct connection *connection, const struct key_filter *filter,
-    const struct attribute_list *list, struct error *err);
 MUST_CHECK int key_share(struct connection *connection, const struct key_filter *filter,
     const char *username, enum user_role role, const struct quorum_approval *approval,
     struct error *err);

@@ -40,11 +40,6 @@ enum key_attribute attribute_flag(CK_ATTRIBUTE_TYPE type);
 
 struct result object_read(
     const struct session *session, CK_OBJECT_HANDLE handle, CK_ATTRIBUTE *template, CK_ULONG count);
-/*
- * Returns true if the object exists and the logged-in user can see it. Certificates are considered
- * only if 'include_certificates' is true.
- */
-bool object_exists(const struct session *session, uint64_t object, bool include_certificates);
 /* Looks up the class of a key. Returns false if the logged-in user can't see the key. */
 bool object_class(const struct session *session, CK_OBJECT_HANDLE handle, enum key_class *class);
 /* Implements C_SetAttributeValue. */

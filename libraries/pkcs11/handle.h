@@ -34,7 +34,7 @@ struct result handle_resolve(const struct session *session, CK_OBJECT_HANDLE *ha
 bool handle_is_known(size_t slot, uint64_t object);
 /* Returns the handle by which the application knows the object, for use in log messages. */
 CK_OBJECT_HANDLE handle_for_log(uint64_t object);
-/* Removes the handles of an object that has been destroyed. */
+/* Removes the handle of an object that has been destroyed. */
 void handle_forget(size_t slot, uint64_t object);
 
 #endif

@@ -1,89 +1,65 @@
 /*
  * This file parses the CK_PRF_DATA_PARAM array, which lists the input fields of the SP 800-108
- * counter KDF. The application can use a fixed field order or define its own. AWS and PKCS #11 3.0
- * number the field types differently. If the application defines its own order, we accept either
- * numbering.
+ * counter KDF. The application can use a fixed field order or define its own.
  */
 #include "libraries/pkcs11/kdf-fields.h"
 
 #include <string.h>
 
-#define COUNTER_BITS_MAX 32
-#define LENGTH_BITS_MAX 64
+/* PKCS #11 3.0 numbers these two field types differently than AWS does. */
+#define STANDARD_DKM_LENGTH 3
+#define STANDARD_BYTE_ARRAY 4
 
-/*
- * The numbers that identify two types of KDF input field: the key length and a byte array. AWS's
- * header and PKCS #11 3.0 use different numbers for these types. Both use 1 for the counter.
- */
-struct numbering {
-	CK_PRF_DATA_TYPE length, bytes;
-};
-static const struct numbering aws_numbering = {CK_SP800_108_DKM_LENGTH, CK_SP800_108_BYTE_ARRAY};
-/*
- * The values of the KDF field type constants in PKCS #11 3.0. Applications that were built with
- * older localhsm headers also use these values.
- */
-static const struct numbering standard_numbering = {3, 4};
+#define USE_AWS_HEADER                                                                             \
+	"Compile the program with the definitions in the current cloudhsm_pkcs11_vendor_defs.h"
 
 static struct bytes *current_buffer(struct kdf_input *input)
 {
 	return input->counter_bits > 0 ? &input->after : &input->before;
 }
 
-static bool is_width(CK_ULONG bits, CK_ULONG max_bits)
-{
-	return bits >= 8 && bits <= max_bits && bits % 8 == 0;
-}
-
-/*
- * Parses the counter field. CloudHSM's structure contains only the counter's width, whereas the
- * PKCS #11 3.0 structure has a flag before the width.
- */
 static struct result read_counter_field(const CK_PRF_DATA_PARAM *field, struct kdf_input *input)
 {
-	CK_ULONG words[2], width;
+	CK_SP800_108_COUNTER_FORMAT format;
 
 	if (input->counter_bits > 0)
 		return refuse(CKR_MECHANISM_PARAM_INVALID,
 		    "pDataParams has more than one counter" FIX "Remove the extra counters");
-	if (!field->pValue ||
-	    (field->ulValueLen != sizeof(words[0]) && field->ulValueLen != sizeof(words)))
+	/* The structure of PKCS #11 3.0 is longer, because it has a flag before the width. */
+	if (!field->pValue || field->ulValueLen != sizeof(format))
 		return refuse(CKR_MECHANISM_PARAM_INVALID,
 		    "The counter field has an invalid length" FIX
-		    "Pass a CK_SP800_108_COUNTER_FORMAT of %zu bytes",
-		    sizeof(words[0]));
-	memcpy(words, field->pValue, field->ulValueLen);
-	width = words[field->ulValueLen / sizeof(words[0]) - 1];
-	if (!is_width(width, COUNTER_BITS_MAX))
+		    "Pass a CK_SP800_108_COUNTER_FORMAT of %zu bytes. " USE_AWS_HEADER,
+		    sizeof(format));
+	memcpy(&format, field->pValue, sizeof(format));
+	if (format.ulWidthInBits != 16 && format.ulWidthInBits != 32)
 		return refuse(CKR_MECHANISM_PARAM_INVALID,
 		    "CloudHSM does not support a counter of %lu bits" FIX
 		    "Set the counter's ulWidthInBits to 16 or 32",
-		    width);
-	input->counter_bits = (unsigned)width;
-	if (field->ulValueLen == sizeof(words))
-		return refuse_if_strict(LENIENCY_PKCS11_KDF_FIELDS, CKR_MECHANISM_PARAM_INVALID);
-	return width == 16 || width == 32
-		   ? RESULT_OK
-		   : refuse_if_strict(LENIENCY_PKCS11_KDF_WIDTH, CKR_MECHANISM_PARAM_INVALID);
+		    format.ulWidthInBits);
+	input->counter_bits = (unsigned)format.ulWidthInBits;
+	return RESULT_OK;
 }
 
-static bool parse_length_format(const CK_PRF_DATA_PARAM *field, CK_ULONG *width)
+/* Returns the width in a length structure, or 0 if the field doesn't contain that structure. */
+static CK_ULONG length_width(const CK_PRF_DATA_PARAM *field)
 {
 	CK_SP800_108_DKM_LENGTH_FORMAT format;
 
 	if (!field->pValue || field->ulValueLen != sizeof(format))
-		return false;
+		return 0;
 	memcpy(&format, field->pValue, sizeof(format));
-	*width = format.ulWidthInBits;
 	return format.dkmLengthMethod == SP800_108_DKM_LENGTH_SUM_OF_KEYS &&
-	       is_width(*width, LENGTH_BITS_MAX);
+		       format.ulWidthInBits <= 64
+		   ? format.ulWidthInBits
+		   : 0;
 }
 
 static struct result read_length_field(const CK_PRF_DATA_PARAM *field, struct kdf_input *input)
 {
-	CK_ULONG width = 0;
+	const CK_ULONG width = length_width(field);
 
-	if (!parse_length_format(field, &width))
+	if (width != 8 && width != 16 && width != 32 && width != 64)
 		return refuse(CKR_MECHANISM_PARAM_INVALID,
 		    "The length field in pDataParams is invalid" FIX
 		    "Pass a CK_SP800_108_DKM_LENGTH_FORMAT. Set its dkmLengthMethod to "
@@ -91,9 +67,7 @@ static struct result read_length_field(const CK_PRF_DATA_PARAM *field, struct kd
 	for (CK_ULONG shift = width; shift > 0; shift -= 8)
 		bytes_append_u8(
 		    current_buffer(input), (uint8_t)(input->length_bits >> (shift - 8)));
-	return (width & (width - 1)) == 0
-		   ? RESULT_OK
-		   : refuse_if_strict(LENIENCY_PKCS11_KDF_WIDTH, CKR_MECHANISM_PARAM_INVALID);
+	return RESULT_OK;
 }
 
 static struct result read_bytes_field(const CK_PRF_DATA_PARAM *field, struct kdf_input *input)
@@ -118,33 +92,29 @@ static const CK_PRF_DATA_PARAM *find_field(
 }
 
 /*
- * Detects whether the application uses the KDF field type constants of AWS or of PKCS #11 3.0:
+ * Returns true if the application numbers the field types as PKCS #11 3.0 does. Reading such fields
+ * with AWS's numbers could silently derive another key.
  *
  * - Type 2 exists only in AWS's header.
  * - Type 4 exists only in PKCS #11 3.0.
  * - Type 3 is a byte array in AWS's header, but a length structure in PKCS #11 3.0.
  */
-static const struct numbering *numbering_of(const CK_PRF_DATA_PARAM *list, CK_ULONG count)
+static bool has_standard_numbers(const CK_PRF_DATA_PARAM *list, CK_ULONG count)
 {
-	const CK_PRF_DATA_PARAM *type_3_field = find_field(list, count, standard_numbering.length);
-	CK_ULONG width = 0;
+	const CK_PRF_DATA_PARAM *length = find_field(list, count, STANDARD_DKM_LENGTH);
 
-	if (find_field(list, count, aws_numbering.length))
-		return &aws_numbering;
-	if (find_field(list, count, standard_numbering.bytes) ||
-	    (type_3_field && parse_length_format(type_3_field, &width)))
-		return &standard_numbering;
-	return &aws_numbering;
+	return !find_field(list, count, CK_SP800_108_DKM_LENGTH) &&
+	       (find_field(list, count, STANDARD_BYTE_ARRAY) ||
+		   (length && length_width(length) > 0));
 }
 
-static struct result read_field(
-    const CK_PRF_DATA_PARAM *field, const struct numbering *numbering, struct kdf_input *input)
+static struct result read_field(const CK_PRF_DATA_PARAM *field, struct kdf_input *input)
 {
 	if (field->type == CK_SP800_108_ITERATION_VARIABLE)
 		return read_counter_field(field, input);
-	if (field->type == numbering->length)
+	if (field->type == CK_SP800_108_DKM_LENGTH)
 		return read_length_field(field, input);
-	if (field->type == numbering->bytes || field->type == SP800_108_BYTE_ARRAY)
+	if (field->type == CK_SP800_108_BYTE_ARRAY || field->type == SP800_108_BYTE_ARRAY)
 		return read_bytes_field(field, input);
 	return refuse(CKR_MECHANISM_PARAM_INVALID,
 	    "pDataParams has an unsupported field of type %lu" FIX
@@ -156,13 +126,14 @@ static struct result read_field(
 static struct result read_custom_layout(
     const CK_PRF_DATA_PARAM *list, CK_ULONG count, struct kdf_input *input)
 {
-	const struct numbering *numbering = numbering_of(list, count);
 	struct result result = RESULT_OK;
 
-	if (numbering == &standard_numbering)
-		result = refuse_if_strict(LENIENCY_PKCS11_KDF_FIELDS, CKR_MECHANISM_PARAM_INVALID);
+	if (has_standard_numbers(list, count))
+		return refuse(CKR_MECHANISM_PARAM_INVALID,
+		    "pDataParams has the field types of PKCS #11 3.0, which CloudHSM numbers "
+		    "differently" FIX USE_AWS_HEADER);
 	for (CK_ULONG i = 0; i < count && is_ok(result); i++)
-		result = read_field(&list[i], numbering, input);
+		result = read_field(&list[i], input);
 	return result;
 }
 

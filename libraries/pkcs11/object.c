@@ -85,22 +85,6 @@ bool object_class(const struct session *session, CK_OBJECT_HANDLE handle, enum k
 	return key != NULL;
 }
 
-bool object_exists(const struct session *session, uint64_t object, bool include_certificates)
-{
-	struct error ignored = ERROR_INIT;
-	CK_OBJECT_HANDLE other = 0;
-
-	if (!is_certificate(session, object))
-		return load(session, object, &ignored) != NULL;
-	for (size_t i = 0; include_certificates &&
-			   is_ok(certificate_store_id_at(session, i, &other)) && other != 0;
-	     i++) {
-		if (other == object)
-			return true;
-	}
-	return false;
-}
-
 /* Reads an attribute of a key or certificate. 'key' is NULL for a certificate. */
 static struct result read_value(const struct session *session, CK_OBJECT_HANDLE object,
     const struct key_view *key, CK_ATTRIBUTE_TYPE type, struct bytes *value)
@@ -166,16 +150,6 @@ struct result object_create(
 		   : make_imported_key(session, raw, object);
 }
 
-/*
- * The changes that C_SetAttributeValue applies to a key. If the template repeats an attribute, the
- * last value is used.
- */
-struct change {
-	bool has_label;
-	char label[KEY_LABEL_SIZE];
-	const CK_ATTRIBUTE *id;
-};
-
 static struct result refuse_change(CK_ATTRIBUTE_TYPE type)
 {
 	const enum key_attribute attribute = key_attribute_from_pkcs11(type);
@@ -191,46 +165,6 @@ static struct result refuse_change(CK_ATTRIBUTE_TYPE type)
 		    : "Create a new key, because this attribute is fixed when a key is created");
 }
 
-static struct result read_change(const CK_ATTRIBUTE *attribute, struct change *change)
-{
-	switch (attribute->type) {
-	case CKA_LABEL:
-		change->has_label = true;
-		return template_copy_label(attribute, change->label);
-	case CKA_ID:
-		change->id = attribute;
-		return template_check_length(attribute, KEY_ID_MAX);
-	default:
-		return refuse_change(attribute->type);
-	}
-}
-
-static struct result apply_change(
-    const struct session *session, CK_OBJECT_HANDLE handle, const struct change *change)
-{
-	struct attribute_value values[2];
-	struct attribute_list list = {values, 0};
-	struct error err = ERROR_INIT;
-	struct bytes binary = BYTES_INIT;
-	int rc;
-
-	if (change->has_label)
-		values[list.count++] =
-		    (struct attribute_value){.attribute = ATTR_LABEL, .text = change->label};
-	if (change->id) {
-		bytes_append(&binary, change->id->pValue, change->id->ulValueLen);
-		values[list.count++] =
-		    (struct attribute_value){.attribute = ATTR_ID, .binary = binary};
-	}
-	rc = key_set_attributes(session_connection(session), KEY_HANDLE(handle), &list, &err);
-	bytes_done(&binary);
-	if (rc == ERR_KEY_NOT_SINGLE)
-		return refuse_handle(CKR_OBJECT_HANDLE_INVALID, handle);
-	if (rc == ERR_ATTRIBUTE_VALUE || rc == ERR_KEY_LABEL)
-		return with_code(refuse_error(&err), CKR_ATTRIBUTE_VALUE_INVALID);
-	return rc == 0 ? RESULT_OK : refuse_error(&err);
-}
-
 /* Checks that the session may modify the key. A read-only session may modify only session keys. */
 static struct result check_session(const struct session *session, CK_OBJECT_HANDLE handle)
 {
@@ -243,20 +177,16 @@ static struct result check_session(const struct session *session, CK_OBJECT_HAND
 struct result object_change(const struct session *session, CK_OBJECT_HANDLE handle,
     const CK_ATTRIBUTE *template, CK_ULONG count)
 {
-	struct change change = {.id = NULL};
+	const struct key_view *key = NULL;
 	struct result result;
 
 	if (is_certificate(session, handle))
 		return certificate_store_change(
 		    session, handle, &(struct raw_template){template, count});
-	result = check_session(session, handle);
-	for (CK_ULONG i = 0; i < count && is_ok(result); i++)
-		result = read_change(&template[i], &change);
-	if (!is_ok(result) || count == 0)
-		return result;
-	result = refuse_if_strict(LENIENCY_PKCS11_SET_LABEL, CKR_FUNCTION_NOT_SUPPORTED);
-	cache_clear();
-	return is_ok(result) ? apply_change(session, handle, &change) : result;
+	result = find_key(session, handle, &key);
+	if (is_ok(result))
+		result = check_session(session, handle);
+	return is_ok(result) && count > 0 ? refuse_change(template[0].type) : result;
 }
 
 struct result object_delete(struct session *session, CK_OBJECT_HANDLE handle)

@@ -309,10 +309,8 @@ static struct result read_gcm_wrap(
 }
 
 /*
- * Checks the IV that the application passed for AES key wrap. The HSM always uses the default IV,
- * so we normally ignore the application's IV. In localhsm's strict mode, passing an IV is an error
- * unless it equals the RFC 3394 default. For the zero-padding mechanism (RFC 5649), strict mode
- * rejects every IV.
+ * Checks the IV that the application passed for AES key wrap. The HSM always uses the default IV.
+ * AWS accepts that value for the RFC 3394 mechanisms, and no IV for zero padding (RFC 5649).
  */
 static struct result check_wrap_iv(const struct mechanism *mechanism, const CK_MECHANISM *given)
 {
@@ -323,7 +321,9 @@ static struct result check_wrap_iv(const struct mechanism *mechanism, const CK_M
 	if (mechanism->wraps != WRAP_AES_ZERO_PAD && given->ulParameterLen == sizeof(iv) &&
 	    memcmp(given->pParameter, iv, sizeof(iv)) == 0)
 		return RESULT_OK;
-	return refuse_if_strict(LENIENCY_PKCS11_WRAP_IV, CKR_MECHANISM_PARAM_INVALID);
+	return refuse(CKR_MECHANISM_PARAM_INVALID,
+	    "CloudHSM doesn't let you choose the IV for AES key wrap" FIX
+	    "Set the pParameter field of CK_MECHANISM to NULL");
 }
 
 struct result parameter_wrap(const struct mechanism *mechanism, const CK_MECHANISM *given,

@@ -220,14 +220,15 @@ void log_success(const char *name)
 	latest.call = NULL;
 }
 
-struct result refuse_handle(CK_RV code, uint64_t handle)
+struct result refuse_handle(CK_RV code, uint64_t object)
 {
 	return refuse(code,
 	    "The handle 0x%" PRIx64
 	    " doesn't refer to an object that the current user can access" FIX
-	    "Log in, and get handles from C_FindObjects instead of storing them. Note that a key "
-	    "without CKA_TOKEN is destroyed when its session closes",
-	    handle_for_log(handle));
+	    "Log in, and get handles from C_FindObjects instead of storing them, because a handle "
+	    "is valid only until C_Finalize. Note that a key without CKA_TOKEN is destroyed when "
+	    "its session closes",
+	    handle_for_log(object));
 }
 
 #define NOT_PERMITTED "Key 0x%" PRIx64 " does not permit this operation, because its %s is false"

@@ -107,8 +107,8 @@ void log_error(const struct error *err);
  * such as CKA_SIGN.
  */
 struct result refuse_key(const struct error *err, uint64_t handle, CK_ATTRIBUTE_TYPE usage);
-/* Logs that the handle doesn't refer to any object that the user can access, and returns 'code'. */
-struct result refuse_handle(CK_RV code, uint64_t handle);
+/* Logs that the user can't access any object with this ID, and returns 'code'. */
+struct result refuse_handle(CK_RV code, uint64_t object);
 
 /*
  * Handles a leniency (see leniencies.def). Fails with 'code' if the user has turned on localhsm's

@@ -70,7 +70,6 @@ struct result template_read_kind(
  * unless the value is empty.
  */
 struct result template_check_length(const CK_ATTRIBUTE *attribute, CK_ULONG max_len);
-struct result template_copy_label(const CK_ATTRIBUTE *attribute, char label[KEY_LABEL_SIZE]);
 /* Returns the template's first attribute of the given type, or NULL if there is none. */
 const CK_ATTRIBUTE *template_find(const struct raw_template *raw, CK_ATTRIBUTE_TYPE type);
 bool template_is_certificate(const struct raw_template *raw);

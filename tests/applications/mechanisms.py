@@ -490,7 +490,7 @@ class MechanismTest(unittest.TestCase):
         old = parameter(*(field(type_, value) for type_, value in zip((4, 5, 6, 7), kept)))
         wanted = hmac.digest(secret, b"\0\0\0\1" + label + b"\0" + context + b"\0\0\1\0", "sha256")
         self.assertEqual(self.sealed_with(wanted), self.derived(Mechanism(COUNTER_KDF, old), base))
-        new = parameter(field(4, kept[1]), field(1, kept[0]), field(4, kept[2]))
+        new = parameter(field(3, kept[1]), field(1, kept[0]), field(3, kept[2]))
         wanted = hmac.digest(secret, label + b"\0\0\0\1" + context, "sha256")
         self.assertEqual(self.sealed_with(wanted), self.derived(Mechanism(COUNTER_KDF, new), base))
 

@@ -116,17 +116,6 @@ class AdviceTest(AdviceCase):
         self.follow(lambda more: session.call("C_DestroyObject", self.aes(more)),
                     ({DESTROYABLE: False}, "with CKA_DESTROYABLE true", {DESTROYABLE: True}))
 
-    def test_unmodifiable_keys(self):
-        key, label = self.aes({ck.MODIFIABLE: False}), {ck.LABEL: b"new"}
-        # Strict mode would reject the call before it looks at the key.
-        self.estate.lab_command("set", "strict", "off")
-        try:
-            self.instead(lambda: self.session.call("C_SetAttributeValue", key, ck.template(label), 1),
-                         "Set the attribute when you create the key")
-        finally:
-            self.estate.lab_command("set", "strict", "on")
-        self.assertEqual(b"new", self.session.get(self.aes({ck.MODIFIABLE: False, **label}), ck.LABEL))
-
     def test_data_objects(self):
         session = self.session
         self.instead(lambda: session.create({ck.CLASS: 0, ck.VALUE: b"secret"}), "encrypt it with an HSM key")

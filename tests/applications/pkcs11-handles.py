@@ -1,9 +1,5 @@
 #!/usr/bin/env python3
-"""Tests how long PKCS #11 object handles stay valid.
-
-In strict mode, a handle is valid only until C_Finalize. By default, a handle from an earlier run still works, but its
-use is noted in the log and in 'localhsm report'.
-"""
+"""Tests that a PKCS #11 object handle is valid only until C_Finalize, as on AWS."""
 
 import os
 import pathlib
@@ -14,9 +10,7 @@ import cryptoki as ck
 import pkcs11_case as p
 from cryptoki import Mechanism
 from lab import ALICE, Lab
-from leniency_list import LENIENCIES
 
-STORED = LENIENCIES["PKCS11_STORED_HANDLE"]
 WRAP, CMAC, ECB = Mechanism(p.NO_PAD), Mechanism(p.CMAC), Mechanism(p.ECB)
 KEY = {ck.VALUE_LEN: 32, ck.TOKEN: True, ck.LABEL: "key", **p.USES}
 CERTIFICATE_CLASS, CERTIFICATE_TYPE, SUBJECT = 1, 0x80, 0x101
@@ -48,9 +42,6 @@ class HandleTest(unittest.TestCase):
     def run_again(self):
         self.module.call("C_Finalize", None)
         self.start()
-
-    def strict(self, value):
-        self.estate.lab_command("set", "strict", value)
 
     def find(self, label):
         handle, = self.session.find({ck.LABEL: label})
@@ -86,35 +77,18 @@ class HandleTest(unittest.TestCase):
         self.refuses(ck.KEY_HANDLE_INVALID, session.derive, p.kdf((1, p.words(32))), handle,
                      {**p.AES_KEY, ck.VALUE_LEN: 32})
 
-    def test_default_handle_is_the_key_reference_and_survives_finalize(self):
-        # This test must run first, because the library logs each warning only once per process.
-        self.estate.lab_command("set", "journal", "on")
+    def test_key_references_and_handles_from_an_earlier_run_are_rejected(self):
         listed, = self.estate.ask("key", "list", as_user=ALICE)["matched_keys"]
-        self.assertEqual(int(listed["key-reference"], 16), self.key)
-        code = self.sign(self.key)
+        reference, code = int(listed["key-reference"], 16), self.sign(self.key)
         self.run_again()
         self.assertEqual(code, self.sign(self.find("key")))
-        self.refuses(ck.KEY_HANDLE_INVALID, self.sign, self.key + 1)
-        self.assertNotIn(STORED.what, self.log() + self.estate.lab_command("report").stdout)
-        self.run_again()
-        self.assertEqual(code, self.sign(self.key))
-        self.assertEqual(b"certificate", self.session.get(self.certificate, ck.LABEL))
-        self.assertIn(STORED.what, self.log())
-        self.assertIn(STORED.what, self.estate.lab_command("report").stdout)
-
-    def test_strict_mode_rejects_key_references_and_stale_handles(self):
-        self.strict("on")
-        self.run_again()
-        earlier = self.find("key"), self.find("certificate")
-        self.run_again()
-        for key, certificate in (self.key, self.certificate), earlier:
-            self.assertEqual(b"certificate", self.session.get(self.find("certificate"), ck.LABEL))
-            self.assert_is_no_key(key)
-            self.assert_is_no_object(certificate)
-        self.assertIn(STORED.aws, self.log())
+        self.assertEqual(b"certificate", self.session.get(self.find("certificate"), ck.LABEL))
+        self.assert_is_no_object(self.certificate)
+        for handle in reference, self.key:
+            self.assert_is_no_key(handle)
+            self.assertRegex(self.log(), f"The handle {handle:#x} .*get handles from C_FindObjects")
 
     def test_handle_stays_valid_across_sessions_and_logins(self):
-        self.strict("on")
         key = self.session.generate(p.AES_GEN, {**KEY, ck.LABEL: "made"})
         code = self.sign(key)
         self.module.call("C_CloseAllSessions", self.module.slots()[0])
@@ -124,19 +98,7 @@ class HandleTest(unittest.TestCase):
         self.session.call("C_DestroyObject", key)
         self.assert_is_no_key(key)
 
-    def test_strict_mode_change_keeps_handles_returned_by_a_search(self):
-        self.run_again()
-        code, certificate = self.sign(self.key), self.find("certificate")
-        self.strict("on")
-        self.refuses(ck.KEY_HANDLE_INVALID, self.sign, self.key)
-        key = self.find("key")
-        for mode in "on", "off":
-            self.strict(mode)
-            self.assertEqual((key, certificate), (self.find("key"), self.find("certificate")))
-            self.assertEqual((code, b"certificate"), (self.sign(key), self.session.get(certificate, ck.LABEL)))
-
     def test_parent_handles_are_invalid_in_a_forked_child(self):
-        self.strict("on")
         self.run_again()
         key = self.find("key")
         child = os.fork()
@@ -152,7 +114,6 @@ class HandleTest(unittest.TestCase):
         self.assertEqual(16, len(self.sign(key)))
 
     def test_handles_stay_correct_after_many_keys_are_destroyed(self):
-        self.strict("on")
         labels = {self.session.generate(p.AES_GEN, {ck.VALUE_LEN: 16, ck.LABEL: str(i)}): str(i) for i in range(300)}
         gone = random.Random(1).sample(list(labels), 150)
         for key in gone:

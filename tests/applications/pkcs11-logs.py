@@ -78,17 +78,13 @@ class Program:
         operation, mechanism = self.random.choice([("Encrypt", ECB), ("Sign", CMAC)])
         return len(self.session().run(operation, Mechanism(mechanism), self.key(), bytes(16)))
 
-    def rename(self):
-        label = {ck.LABEL: self.template()[ck.LABEL]}
-        self.session().call("C_SetAttributeValue", self.key(), ck.template(label), 1)
-
     def destroy(self):
         self.session().call("C_DestroyObject", self.key())
 
     def find(self):
         session = self.module.open()
         try:
-            return sorted(session.get(key, ck.LABEL) for key in sorted(session.find({ck.TOKEN: False})))
+            return sorted(session.get(key, ck.LABEL) for key in session.find({ck.TOKEN: False}))
         finally:
             session.call("C_CloseSession")
 
@@ -109,7 +105,7 @@ class Program:
 
     def answers(self):
         weights = {self.generate: 20, self.generate_many: 4, self.generate_pair: 8, self.wrap: 25, self.unwrap: 8,
-                   self.use: 8, self.rename: 3, self.destroy: 10, self.find: 2, self.reopen: 2, self.log_in: 3,
+                   self.use: 8, self.destroy: 10, self.find: 2, self.reopen: 2, self.log_in: 3,
                    self.fault: 2, self.clear: 3}
         for step in self.random.choices(list(weights), list(weights.values()), k=STEPS):
             try:

@@ -152,25 +152,6 @@ class SessionTest(unittest.TestCase):
         self.assertEqual(0xd1, user.ask("C_GenerateKey", ctypes.byref(Mechanism(AES_KEY_GEN)), twice, 2,
                                         ctypes.byref(ck.ULONG())))
 
-    def test_set_attribute_value_is_atomic(self):
-        self.start()
-        user = self.user()
-        key = user.generate(AES_KEY_GEN, {ck.VALUE_LEN: 16, ck.LABEL: "before"})
-        both = ck.template({ck.LABEL: "after", ck.ID: bytes(129)})
-        self.assertEqual(0x13, user.ask("C_SetAttributeValue", key, both, 2))
-        self.assertEqual(b"before", user.get(key, ck.LABEL))
-        fixed = user.generate(AES_KEY_GEN, {ck.VALUE_LEN: 16, ck.MODIFIABLE: False})
-        self.assertEqual(0x1b, user.ask("C_SetAttributeValue", fixed, ck.template({ck.LABEL: "x"}), 1))
-
-    def test_label_is_unchanged_if_hsm1_rejects_the_id(self):
-        self.start("hsm1")
-        user = self.user()
-        for token in False, True:
-            key = user.generate(AES_KEY_GEN, {ck.VALUE_LEN: 16, ck.LABEL: "before", ck.TOKEN: token})
-            both = ck.template({ck.LABEL: "after", ck.ID: b"1"})
-            self.assertEqual(0x13, user.ask("C_SetAttributeValue", key, both, 2))
-            self.assertEqual(b"before", user.get(key, ck.LABEL))
-
     def test_read_only_session_can_destroy_only_session_keys(self):
         self.start()
         user, reader = self.user(), self.module.open(ck.SERIAL_SESSION)
@@ -291,7 +272,6 @@ class SessionTest(unittest.TestCase):
         session = self.user()
         public, private = self.pair(session)
         listed = self.estate.ask("key", "list", "--verbose", "--filter", "attr.class=private-key", as_user=ALICE)
-        self.assertEqual(int(listed["matched_keys"][0]["key-reference"], 16), private)
         self.assertEqual(listed["matched_keys"][0]["attributes"]["label"], session.get(private, ck.LABEL).decode())
         self.assertEqual(b"\1", session.get(public, ck.PRIVATE))
         self.refuses(ck.ATTRIBUTE_SENSITIVE, session.get, private, ck.VALUE)
@@ -319,15 +299,16 @@ class SessionTest(unittest.TestCase):
                 self.refuses(code, session.generate, AES_KEY_GEN, template)
         self.assertEqual([], session.find({}))
 
-    def test_only_label_and_id_can_be_changed(self):
+    def test_only_cloudhsm_cli_can_change_a_key(self):
         self.start()
         session = self.user()
-        _, private = self.pair(session)
-        change = ck.template({ck.LABEL: "other", ck.ID: b"\7"})
-        session.call("C_SetAttributeValue", private, change, 2)
-        self.assertEqual((b"other", b"\7"), (session.get(private, ck.LABEL), session.get(private, ck.ID)))
-        self.assertEqual(ck.FUNCTION_NOT_SUPPORTED,
-                         session.ask("C_SetAttributeValue", private, ck.template({ck.SIGN: False}), 1))
+        key = session.generate(AES_KEY_GEN, {ck.VALUE_LEN: 16, ck.LABEL: "before", ck.TOKEN: True})
+        for change in {ck.LABEL: "other"}, {ck.ID: b"\7"}, {ck.SIGN: False}:
+            self.assertEqual(ck.FUNCTION_NOT_SUPPORTED, session.ask("C_SetAttributeValue", key, ck.template(change), 1))
+            self.assertIn("cloudhsm-cli key set-attribute", self.log().splitlines()[-2])
+        self.estate.ask("key", "set-attribute", "--filter", "attr.label=before", "--name", "label", "--value", "after",
+                        as_user=ALICE)
+        self.assertEqual(b"after", session.get(key, ck.LABEL))
 
     def test_certificates(self):
         template = {ck.CLASS: 1, 0x80: 0, 0x101: b"subject", ck.VALUE: b"a certificate", ck.LABEL: "c"}

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs each call in the table of docs/softhsm.md against SoftHSM and localhsm, and compares the results with the page.
 
-SoftHSM must accept every call. localhsm must return the code in the Result column in both cluster modes, with and
+SoftHSM must accept every call. localhsm must return the code in the Error column in both cluster modes, with and
 without strict mode, except in the rows that say otherwise.
 """
 
@@ -24,12 +24,11 @@ PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs" / "softhsm.md"
 HEADING = "## Calls that SoftHSM accepts and CloudHSM rejects"
 ACCEPTED = "Accepted"
 FIPS_ONLY = "In FIPS mode"
-STRICT_ONLY = "`--strict`"
 
 CKM_RSA_PKCS, CKM_DES3_CBC, CKM_AES_KEY_WRAP = 0x1, 0x133, 0x2109
 CKO_DATA, CKD_NULL = 0, 1
 
-Row = collections.namedtuple("Row", "results is_bold needs_strict")
+Row = collections.namedtuple("Row", "results is_bold")
 
 
 class Calls:
@@ -118,7 +117,7 @@ CALLS = {
 
 
 def results_by_mode(cell):
-    """Returns the result that a cell of the Result column documents for each cluster mode."""
+    """Returns the result that a cell of the Error column documents for each cluster mode."""
     code = re.search(r"`CKR_\w+`", cell)[0]
     return {"FIPS": code, "NON_FIPS": ACCEPTED if cell.startswith(FIPS_ONLY) else code}
 
@@ -127,9 +126,8 @@ def read_table():
     """Returns the rows of the page's table, by the text of their first column."""
     section = PAGE.read_text(encoding="utf-8").split(HEADING)[1].split("\n## ")[0]
     rows = [[cell.strip() for cell in line.strip("|").split("|")] for line in re.findall(r"(?m)^\|.*", section)]
-    return {call.strip("*"): Row(results_by_mode(result), is_bold=call.startswith("**"),
-                                 needs_strict=STRICT_ONLY in advice)
-            for call, result, advice in rows[2:]}
+    return {call.strip("*"): Row(results_by_mode(result), is_bold=call.startswith("**"))
+            for call, result, _ in rows[2:]}
 
 
 def return_code(cell):
@@ -176,9 +174,7 @@ class TableTest(lab.LabTest):
             for strict in ("off", "on"):
                 with self.subTest(mode=mode, strict=strict):
                     estate.lab_command("set", "strict", strict)
-                    expected = {call: hex(ck.OK if strict == "off" and row.needs_strict
-                                          else return_code(row.results[mode]))
-                                for call, row in read_table().items()}
+                    expected = {call: hex(return_code(row.results[mode])) for call, row in read_table().items()}
                     self.assertEqual(run_calls(os.environ["LOCALHSM_TEST_PKCS11"], case.PIN, environment), expected)
 
 

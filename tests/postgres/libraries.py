@@ -373,12 +373,13 @@ class LeaseTest(SharedTest):
         os.environ.update(LOCALHSM_HOME=host.home, LOCALHSM_CLIENT=host.client)
         memory = mmap.mmap(-1, 12)
         is_watching, acknowledged, missed = (ctypes.c_int32.from_buffer(memory, at) for at in (0, 4, 8))
-        session = log_in()
-        key = session.generate(AES_KEY_GEN, {ck.VALUE_LEN: 16, ck.TOKEN: True, ck.LABEL: "000"})
+        log_in().generate(AES_KEY_GEN, {ck.VALUE_LEN: 16, ck.TOKEN: True, ck.LABEL: "000"})
         watcher = start(watch)
         postgres.wait_until(lambda: is_watching.value, "the watcher has the key")
+        writer = self.keep(LiveSession(host))
+        writer.must(LOGIN_ALICE)
         for number in range(1, self.CHANGES + 1):
-            session.call("C_SetAttributeValue", key, ck.template({ck.LABEL: f"{number:03}"}), 1)
+            writer.must(f"key set-attribute --filter attr.label={number - 1:03} --name label --value {number:03}")
             acknowledged.value = number
         self.assertEqual((os.waitpid(watcher, 0)[1], missed.value), (0, 0))
 

@@ -9,7 +9,6 @@ struct change {
 	const struct key_filter *filter;
 	struct selected_key key;
 	const struct attribute_value *value;
-	size_t n_values;
 	const struct quorum_approval *approval;
 	char username[USERNAME_MAX + 1];
 	enum user_role role;
@@ -74,12 +73,9 @@ static int change_each(struct connection *connection, struct change *change,
 static int set_attribute_each(struct hsm_link *link, void *context, struct error *err)
 {
 	struct change *change = context;
-	int rc = 0;
 
-	for (size_t i = 0; rc == 0 && i < change->n_values; i++)
-		rc = partition_key_set_attribute(&link->partition, &link->session,
-		    change->key.handle, &change->value[i], change->approval, err);
-	return rc;
+	return partition_key_set_attribute(&link->partition, &link->session, change->key.handle,
+	    change->value, change->approval, err);
 }
 
 /* token=true makes a token key of a session key, for every HSM. */
@@ -139,22 +135,10 @@ int key_set_attribute(struct connection *connection, const struct key_filter *fi
 	change.kind = "key-set-attribute";
 	change.filter = filter;
 	change.value = value;
-	change.n_values = 1;
 	change.approval = approval;
 	if (value->attribute == ATTR_TOKEN)
 		return promote(connection, &change, err);
 	return change_each(connection, &change, set_attribute_each, refusal_if_set(value), err);
-}
-
-int key_set_attributes(struct connection *connection, const struct key_filter *filter,
-    const struct attribute_list *list, struct error *err)
-{
-	struct change change = {.kind = "key-set-attribute",
-	    .filter = filter,
-	    .value = list->values,
-	    .n_values = list->count};
-
-	return change_each(connection, &change, set_attribute_each, ERR_OK, err);
 }
 
 static int share_each(struct hsm_link *link, void *context, struct error *err)

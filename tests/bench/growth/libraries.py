@@ -135,8 +135,6 @@ def aes_keys(lab, size, meter, logs="full", token=False):
         meter.row("C_FindObjects, each by label", finding(session, templates(size, ck.LABEL, "label")))
         meter.row("C_FindObjects, each by id", finding(session, templates(size, ck.ID, "id")))
         wrap_keys(session, keys, meter)
-        meter.row("C_SetAttributeValue", calls(session, zip(keys, templates(size, ck.LABEL, "new")),
-                                               lambda each: [("C_SetAttributeValue", *each, 1)]))
         meter.step("C_DestroyObject", destroying(session, keys), PAGES_LIMIT if token else None)
         for ending in () if token else ("C_CloseSession", "C_Logout"):
             other = session.module.open()
