@@ -10,6 +10,7 @@
 #include <string.h>
 
 #define TLS_PREMASTER_BYTES 48
+#define USE_PKCS11 "Use the PKCS #11 library for OAEP."
 
 static bool is_reference(const RSA *key, uint64_t *number)
 {
@@ -23,7 +24,7 @@ static int choose_mechanism(int padding, struct key_wanted *wanted, struct error
 	} else if (padding != RSA_PKCS1_PADDING) {
 		/* Reject all other padding modes, such as OAEP, which AWS's engine also rejects. */
 		return hsm_unsupported(err, "this padding",
-		    wanted->purpose == KEY_TO_DECRYPT ? "Use the PKCS #11 library for OAEP."
+		    wanted->purpose == KEY_TO_DECRYPT ? USE_PKCS11
 						      : "Use PKCS #1 v1.5 or PSS padding.");
 	} else if (wanted->purpose == KEY_TO_DECRYPT) {
 		wanted->cipher = CIPHER_RSA_PKCS;
@@ -64,23 +65,17 @@ static int sign(int len, const unsigned char *data, unsigned char *out, RSA *key
 
 /*
  * Inspects the result of a raw (unpadded) RSA decryption to decide whether the request is allowed.
- * Decrypting a TLS premaster secret, which we recognize by its padding, is always allowed. AWS's
- * engine rejects OAEP, and might reject all other raw decryption too. We reject those requests only
- * if localhsm's strict mode is on.
+ * OpenSSL removes some kinds of padding itself, so only the block shows which one the application
+ * uses. A PKCS #1 v1.5 block starts with 00 02, and an OAEP block with 00 and a random byte. AWS's
+ * engine decrypts TLS premaster secrets, rejects OAEP, and might reject all other raw decryption.
  */
 static int check_raw_block(const unsigned char *block, size_t len, struct error *err)
 {
-	bool is_tls = len > TLS_PREMASTER_BYTES + 2 && block[0] == 0 && block[1] == 2 &&
-		      memchr(block + 2, 0, len - 2) == block + len - TLS_PREMASTER_BYTES - 1;
-
-	if (is_tls)
+	if (block[0] == 0 && block[1] != 2)
+		return hsm_unsupported(err, "RSA decryption with OAEP padding", USE_PKCS11);
+	if (block[0] == 0 && memchr(block + 2, 0, len - 2) == block + len - TLS_PREMASTER_BYTES - 1)
 		return 0;
-	/*
-	 * Choose the error to report. If the block starts with a zero byte, as every OAEP block
-	 * does, assume that the application is using OAEP.
-	 */
-	return leniency_check(
-	    block[0] == 0 ? LENIENCY_ENGINE_OAEP : LENIENCY_ENGINE_NO_PADDING, err);
+	return leniency_check(LENIENCY_ENGINE_NO_PADDING, err);
 }
 
 static int decrypt(int len, const unsigned char *data, unsigned char *out, RSA *key, int padding)

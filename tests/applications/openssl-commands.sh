@@ -126,7 +126,14 @@ fails_with "configure-$program --enable-ecdsa-with-weak-hash-function" signs ec 
 "configure-$program" --enable-ecdsa-with-weak-hash-function
 signs ec -sha1
 fails_with FIPS decrypts rsa
-decrypts rsa -pkeyopt rsa_padding_mode:oaep -pkeyopt rsa_oaep_md:sha256
+oaep=(rsa -pkeyopt rsa_padding_mode:oaep -pkeyopt rsa_oaep_md:sha256)
+if [ "$way" = engine ]; then
+	# One OAEP block in 256 starts like a PKCS #1 v1.5 block, which the engine decrypts.
+	four_times() { "$@" && "$@" && "$@" && "$@"; }
+	fails_with 'Use the PKCS #11 library for OAEP' four_times decrypts "${oaep[@]}"
+else
+	decrypts "${oaep[@]}"
+fi
 
 step 'a busy HSM'
 localhsm fault set --kind throttled --requests 7 >/dev/null

@@ -9,6 +9,7 @@
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/provider.h>
+#include <openssl/provider.h>
 #include <openssl/rsa.h>
 #include <pthread.h>
 #include <stdbool.h>
@@ -91,8 +92,11 @@ static bool copied_context_decrypts(void)
 static void use_copies(void)
 {
 	EVP_PKEY *copy = EVP_PKEY_dup(private_key);
+	/* The engine can't decrypt with OAEP. */
+	const bool has_oaep =
+	    EVP_PKEY_is_a(private_key, "RSA") && OSSL_PROVIDER_available(NULL, "cloudhsm");
 
-	if (!copy || !signs(copy) || (EVP_PKEY_is_a(copy, "RSA") && !copied_context_decrypts())) {
+	if (!copy || !signs(copy) || (has_oaep && !copied_context_decrypts())) {
 		(void)fputs("signers: a copy of the key or of its context doesn't work\n", stderr);
 		ERR_print_errors_fp(stderr);
 		has_failed = true;
