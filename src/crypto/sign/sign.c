@@ -302,15 +302,16 @@ static size_t unpadded_length(const unsigned char *signature, size_t len)
 static int verify_ecdsa(const struct sign_parameters *parameters, EVP_PKEY *key, const void *data,
     size_t data_len, const unsigned char *signature, size_t len, struct error *err)
 {
-	const size_t der_len = parameters->uses_der ? unpadded_length(signature, len) : 0;
-	struct error ignored = ERROR_INIT;
+	const size_t der_len = unpadded_length(signature, len);
 
-	if (der_len == 0)
+	if (!parameters->uses_der)
 		return verify_halves(parameters, key, data, data_len, signature, len, err);
-	/* A raw signature can start with the same bytes as DER. */
-	if (verify_halves(parameters, key, data, data_len, signature, len, &ignored) == 0)
-		return 0;
-	return verify(parameters, key, data, data_len, signature, der_len, err);
+	if (der_len > 0)
+		return verify(parameters, key, data, data_len, signature, der_len, err);
+	error_raise(err, ERR_SIGNATURE);
+	error_advise(err, "The signature isn't DER-encoded. To verify raw r and s values, use "
+			  "cloudhsm-cli crypto verify ecdsa.");
+	return ERR_SIGNATURE;
 }
 
 /* RFC 8017, 8.1.2 and 8.2.2, step 1, which OpenSSL leaves out for PSS. */

@@ -226,14 +226,14 @@ static const struct {
 } der_cases[] = {
     {AMBIGUOUS_DER, 0},
     {AMBIGUOUS_DER "0000", 0},
-    {R_LIKE_DER S_LIKE_PADDING, 0},
+    {R_LIKE_DER S_LIKE_PADDING, ERR_SIGNATURE},
     {AMBIGUOUS_DER "0100", ERR_SIGNATURE},
     {"30440220" R_LIKE_DER "022011", ERR_SIGNATURE},
     {"30440220" R_LIKE_DER "0220" R_LIKE_DER, ERR_SIGNATURE},
     {"3081", ERR_SIGNATURE},
 };
 
-START_TEST(der_padded_and_raw_signatures_are_told_apart)
+START_TEST(der_may_be_padded_but_not_raw)
 {
 	const struct sign_parameters parameters = {
 	    .mechanism = SIGN_ECDSA, .hash = HASH_SHA256, .uses_der = true};
@@ -261,7 +261,7 @@ int main(void)
 	tcase_add_loop_test(tests, only_exact_der_is_decoded, 0, ARRAY_LENGTH(encodings));
 	tcase_add_loop_test(tests, ecdsa_round_trips, 0, ARRAY_LENGTH(curves));
 	tcase_add_loop_test(
-	    tests, der_padded_and_raw_signatures_are_told_apart, 0, ARRAY_LENGTH(der_cases));
+	    tests, der_may_be_padded_but_not_raw, 0, ARRAY_LENGTH(der_cases));
 	tcase_add_test(tests, many_keys_in_turn);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
