@@ -20,13 +20,6 @@ struct scratch_kind {
 	 * other users. Set this flag only if the parent directory belongs to localhsm.
 	 */
 	bool of_any_user;
-	/*
-	 * localhsm recognizes its temporary directories by a marker file, but earlier releases
-	 * didn't create one. A directory without a marker is still cleaned up if its name matches
-	 * the fnmatch(3) pattern 'unmarked_name' and it contains the file 'unmarked_file'. Either
-	 * field may be NULL.
-	 */
-	const char *unmarked_name, *unmarked_file;
 };
 
 /* The temporary directories of commands such as 'localhsm run' and 'localhsm drill'. */

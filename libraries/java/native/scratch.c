@@ -10,11 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const struct scratch_kind throw_away = {
-    .prefix = "localhsm-jce-",
-    .unmarked_name = "localhsm-jce-throw-away-??????",
-    .unmarked_file = "estate",
-};
+static const struct scratch_kind throw_away = {.prefix = "localhsm-jce-"};
 
 static struct entry {
 	struct scratch scratch;

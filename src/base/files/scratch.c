@@ -11,7 +11,6 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <fnmatch.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -98,32 +97,22 @@ static int remove_tree(int parent, const char *name)
 	return failure == ENOENT ? 0 : failure;
 }
 
-/*
- * Returns the name of the marker file that the directory 'name' must contain to count as one of
- * localhsm's temporary directories. Returns NULL if 'name' doesn't match localhsm's naming
- * patterns.
- */
-static const char *required_file_of(const struct scratch_kind *kind, const char *name)
+static bool has_name_of(const struct scratch_kind *kind, const char *name)
 {
 	const size_t len = strlen(kind->prefix);
 
-	if (strncmp(name, kind->prefix, len) == 0 && strlen(name + len) == strlen(RANDOM_PART))
-		return MARKER;
-	if (kind->unmarked_name && fnmatch(kind->unmarked_name, name, 0) == 0)
-		return kind->unmarked_file ? kind->unmarked_file : ".";
-	return NULL;
+	return strncmp(name, kind->prefix, len) == 0 && strlen(name + len) == strlen(RANDOM_PART);
 }
 
 static void sweep_entry(const struct scratch_kind *kind, int parent, const char *name)
 {
-	const char *required_file = required_file_of(kind, name);
-	int fd = required_file ? openat(parent, name, OPEN_DIRECTORY) : -1;
+	int fd = has_name_of(kind, name) ? openat(parent, name, OPEN_DIRECTORY) : -1;
 	struct stat status;
 
 	if (fd < 0)
 		return;
 	if (fstat(fd, &status) == 0 && (kind->of_any_user || status.st_uid == geteuid()) &&
-	    faccessat(fd, required_file, F_OK, 0) == 0 && flock(fd, LOCK_EX | LOCK_NB) == 0)
+	    faccessat(fd, MARKER, F_OK, 0) == 0 && flock(fd, LOCK_EX | LOCK_NB) == 0)
 		(void)remove_tree(parent, name);
 	close(fd);
 }
@@ -147,9 +136,8 @@ bool scratch_contains(const struct scratch_kind *kind, const char *path)
 	if (!realpath(path, directory))
 		return false;
 	for (char *slash; (slash = strrchr(directory, '/')) != NULL; *slash = '\0') {
-		const char *name = required_file_of(kind, slash + 1);
-
-		if (name && snprintf(marker, sizeof(marker), "%s/%s", directory, name) < PATH_MAX &&
+		if (has_name_of(kind, slash + 1) &&
+		    snprintf(marker, sizeof(marker), "%s/" MARKER, directory) < PATH_MAX &&
 		    access(marker, F_OK) == 0)
 			return true;
 	}

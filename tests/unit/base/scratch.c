@@ -11,8 +11,7 @@
 #define MARKER "/.made-by-localhsm-run"
 #define OTHER_USER 12345
 
-static const struct scratch_kind kind = {
-    .prefix = "ours-", .unmarked_name = "ours-old-??????", .unmarked_file = "estate"};
+static const struct scratch_kind kind = {.prefix = "ours-"};
 
 /* Creates a directory, including its parents, and an empty file in it. */
 static void put(const char *directory, const char *file)
@@ -79,15 +78,6 @@ START_TEST(creating_a_directory_removes_abandoned_ones)
 	ck_assert(file_exists(living.path) && file_exists(next.path));
 	scratch_done(&living);
 	scratch_done(&next);
-	scratch_sweep(&kind, ".");
-	ck_assert_uint_eq(count_files(), 0);
-}
-END_TEST
-
-START_TEST(sweep_removes_directories_of_earlier_releases)
-{
-	put("ours-abc123", MARKER);
-	put("ours-old-abc123/estate", "/estate.db");
 	scratch_sweep(&kind, ".");
 	ck_assert_uint_eq(count_files(), 0);
 }
@@ -173,7 +163,6 @@ int main(void)
 	tcase_add_test(tests, directory_is_private_and_removed_recursively);
 	tcase_add_test(tests, failed_creation_sets_errno_and_no_path);
 	tcase_add_test(tests, creating_a_directory_removes_abandoned_ones);
-	tcase_add_test(tests, sweep_removes_directories_of_earlier_releases);
 	tcase_add_test(tests, sweep_keeps_unrelated_entries_with_similar_names);
 	tcase_add_test(tests, sweep_keeps_directories_of_other_users_by_default);
 	tcase_add_test(tests, sweep_does_not_descend_into_mounts);
