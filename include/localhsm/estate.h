@@ -199,7 +199,7 @@ MUST_CHECK int estate_clock_reset(struct estate *estate, struct error *err);
  */
 MUST_CHECK int estate_settle(struct estate *estate, struct error *err);
 /*
- * Checks that the database is writable, without changing it. Returns ERR_ESTATE_BUSY if another
+ * Commits a transaction that adds a row and removes it again. Returns ERR_ESTATE_BUSY if another
  * writer still has the lock after 'wait_ms', and ERR_ESTATE_WRITE if writing fails.
  */
 MUST_CHECK int estate_check_writable(struct estate *estate, int wait_ms, struct error *err);

@@ -177,10 +177,23 @@ int estate_settle(struct estate *estate, struct error *err)
 	return rc;
 }
 
+/* A smaller change could fit into the space that a failed command left in the write-ahead log. */
+#define WRITE_TEST_SIZE ((size_t)64 * 1024)
+
 int estate_check_writable(struct estate *estate, int wait_ms, struct error *err)
 {
-	int rc = store_begin_within(estate->store, STORE_NO_FLUSH, wait_ms, err);
+	static const char name[] = "write-test";
+	char *filler = calloc(WRITE_TEST_SIZE + 1, 1);
+	int rc = filler ? store_begin_within(estate->store, STORE_FLUSH, wait_ms, err)
+			: error_raise(err, ERR_MEMORY);
 
-	store_rollback(estate->store);
+	if (rc == 0) {
+		/* The database writes the row's pages, although the row never becomes visible. */
+		rc = store_setting_set(estate->store, name, memset(filler, 'x', WRITE_TEST_SIZE), err);
+		if (rc == 0)
+			rc = store_setting_remove(estate->store, name, err);
+		rc = store_end(estate->store, rc, err);
+	}
+	free(filler);
 	return rc;
 }

@@ -8,7 +8,6 @@
 #include "localhsm/share.h"
 
 #include <errno.h>
-#include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -220,6 +219,14 @@ static void repair_busy(struct doctor *doctor, const struct error *error)
 		doctor_localhsm(doctor, "doctor");
 }
 
+/* A copy of the estate wouldn't help, because running applications would keep the original. */
+static void repair_disk(struct doctor *doctor)
+{
+	add_sentence(
+	    doctor, "If the suggested command shows that the disk is full, free some space");
+	doctor_step(doctor, "df", "-h", doctor->host->home.estate);
+}
+
 static void repair_database(struct doctor *doctor, const struct error *error)
 {
 	if (error->code == ERR_DATABASE_LIBRARY && error->cause != CAUSE_NOT_BUILT) {
@@ -286,58 +293,12 @@ void doctor_report_unreadable(struct doctor *doctor, const char *check, const st
 		repair_key_mode(doctor);
 	else if (code == ERR_ESTATE_BUSY)
 		repair_busy(doctor, error);
-	else if (code == ERR_ESTATE_UNSHARED || (code == ERR_ESTATE_WRITE && !is_shared))
+	else if (code == ERR_ESTATE_UNSHARED)
 		repair_by_copy(doctor);
+	else if (code == ERR_ESTATE_WRITE && !is_shared)
+		repair_disk(doctor);
 	else
 		repair_database(doctor, error);
-}
-
-/*
- * Returns the ID of a process that still has the deleted file 'name' open, or 0 if none is visible
- * to the current user.
- */
-static long find_process_with_deleted_file(const glob_t *links, const char *home, const char *name)
-{
-	for (size_t i = 0; i < links->gl_pathc; i++) {
-		char target[PATH_MAX] = "";
-
-		if (readlink(links->gl_pathv[i], target, sizeof(target) - 1) > 0 &&
-		    strncmp(target, home, strlen(home)) == 0 &&
-		    strcmp(target + strlen(home), name) == 0)
-			return strtol(links->gl_pathv[i] + strlen("/proc/"), NULL, 10);
-	}
-	return 0;
-}
-
-/*
- * Warns if a process still has a deleted SQLite -wal or -shm file open, which can corrupt the
- * database. Returns true if it issued a warning. There is no risk if the database file, estate.db,
- * was deleted too.
- */
-static bool report_removed_files(struct doctor *doctor)
-{
-	char *home = realpath(doctor->host->home.estate, NULL);
-	glob_t links = {.gl_pathc = 0};
-	long process = 0;
-
-	if (home && glob("/proc/[0-9]*/fd/*", GLOB_NOSORT, NULL, &links) == 0 &&
-	    find_process_with_deleted_file(&links, home, "/estate.db (deleted)") == 0) {
-		process = find_process_with_deleted_file(&links, home, "/estate.db-shm (deleted)");
-		if (process == 0)
-			process = find_process_with_deleted_file(
-			    &links, home, "/estate.db-wal (deleted)");
-	}
-	globfree(&links);
-	free(home);
-	if (process == 0)
-		return false;
-	doctor_report(doctor, "estate", DOCTOR_WARNING,
-	    "The database file estate.db-shm or estate.db-wal was deleted while process %ld had it "
-	    "open. Restart that process, because old versions of localhsm can corrupt the database "
-	    "in this situation",
-	    process);
-	bytes_append_format(doctor_command(doctor), "kill %ld", process);
-	return true;
 }
 
 static void open_estate(struct doctor *doctor, const struct share_view *view, struct error *error)
@@ -359,7 +320,7 @@ static void open_estate(struct doctor *doctor, const struct share_view *view, st
 		    "The estate '%s' in database %s is readable and writable. The database schema "
 		    "is up to date",
 		    view->name, view->server);
-	} else if (!report_removed_files(doctor)) {
+	} else {
 		doctor_report(doctor, "estate", DOCTOR_OK,
 		    "The directory %s is readable and writable", host->home.estate);
 	}
