@@ -30,11 +30,9 @@ int app_prepare(struct command_context *context, const struct command *command,
 		rc = host_edit_config(&app->host, err);
 	if (rc == 0 && begins)
 		rc = configure_drop_other_clusters(app, args, err);
-	if (rc != 0)
-		return rc;
-	config_allow_in_place(app->host.config);
-	return config_limit_copy(
-	    app->host.config, begins, args_text_by_name(args, "hsm-ca-cert") != NULL, err);
+	if (rc == 0)
+		config_allow_in_place(app->host.config);
+	return rc;
 }
 
 void app_record(struct command_context *context, const struct command_result *result)

@@ -17,7 +17,12 @@
 
 #define ADDRESS_HINT                                                                               \
 	"Wait until the HSM is active, and then read its address from the EniIp field of "         \
-	"describe-clusters. On AWS and in strict mode, create-hsm doesn't return the address."
+	"describe-clusters. As on AWS, create-hsm doesn't return the address."
+
+#define FIRST_FILE_NOTE                                                                            \
+	"As on AWS, configure-cli doesn't configure this library. However, if 'localhsm up' or "   \
+	"'localhsm join' wrote etc/cloudhsm-cli.cfg, the library uses that file until it has its " \
+	"own, which starts as a copy."
 
 enum option {
 	OPT_ADDRESSES,
@@ -438,8 +443,8 @@ const struct command command_configure_pkcs11 = {
     .description =
 	"Updates etc/cloudhsm-pkcs11.cfg, the configuration file of the PKCS #11 library. Settings "
 	"that you don't specify are unchanged, including settings that localhsm doesn't recognize. "
-	"If the file doesn't exist, it is created as a copy of etc/cloudhsm-cli.cfg. Until the "
-	"file exists, the library uses etc/cloudhsm-cli.cfg. If the copy contains several "
+	FIRST_FILE_NOTE
+	" If the copy contains several "
 	"clusters, settings apply to all of them until you name one with -a, --cluster-id, or "
 	"add-cluster, which drops the others.\n\n"
 	"Specify the cluster either by its HSMs' IP addresses (-a) or by its ID (--cluster-id). "
@@ -463,9 +468,7 @@ const struct command command_configure_pkcs11 = {
 	.path = "", .summary = "Configure which cluster " library " connects to, and how",         \
 	.description =                                                                             \
 	    "Updates the configuration file of " library ", etc/cloudhsm-" program                 \
-	    ".cfg. Settings that you don't specify are unchanged. If the file doesn't exist, it "  \
-	    "is created as a copy of etc/cloudhsm-cli.cfg. Until the file exists, the library "    \
-	    "uses etc/cloudhsm-cli.cfg.\n\n"                                                       \
+	    ".cfg. Settings that you don't specify are unchanged. " FIRST_FILE_NOTE "\n\n"       \
 	    "Specify the cluster either by its HSMs' IP addresses (-a) or by its ID "              \
 	    "(--cluster-id). If the copied file contains several clusters, only the one that "     \
 	    "you specify is kept. Until then, settings apply to all of them.\n\n"                  \

@@ -85,7 +85,7 @@ const struct program configure_cli = {
 	".cfg\tThe library's JSON configuration file. The path is relative to the client "         \
 	"directory.\n"                                                                             \
 	"etc/cloudhsm-cli.cfg\tThe configuration that the library uses if its own file doesn't "   \
-	"exist.\n"                                                                                 \
+	"exist, provided that 'localhsm up' or 'localhsm join' wrote this file.\n"                 \
 	"run/cloudhsm-" program ".log\tThe library's default log file, which --log-file "          \
 	    "overrides. If logs are rotated, a timestamp is appended to the name."
 

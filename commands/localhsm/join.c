@@ -205,12 +205,24 @@ static int join_cluster(
 	return rc;
 }
 
+/* Extends a configuration that the user wrote for cloudhsm-cli to the other programs. */
+static int include_libraries(struct join_job *job, struct error *err)
+{
+	const struct lab lab = app_lab(job->app);
+
+	job->is_changed |= renewal_add_unconfigured(&lab, &job->app->renewal);
+	job->is_changed |= !config_is_shared(lab.config);
+	return config_share(lab.config, err);
+}
+
 static int configure(struct join_job *job, struct error *err)
 {
 	int rc = open_config(job, err);
 
 	if (rc == 0)
 		rc = client_host_each_cluster(job->app, join_cluster, job, err);
+	if (rc == 0 && job->n_usable > 0)
+		rc = include_libraries(job, err);
 	if (rc == 0 && job->is_changed)
 		rc = host_save_config(&job->app->host, err);
 	if (rc != 0)
@@ -434,7 +446,8 @@ const struct command command_join = {
 	"file. To change the database address or password, run the command again with the "
 	"invitation file.",
     .details =
-	"If the host is already configured, the command adds any missing clusters. It also "
+	"If the host is already configured, the command adds any missing clusters, and lets "
+	"each library that isn't configured use cloudhsm-cli's clusters. It also "
 	"updates outdated IP addresses and restores missing CA certificate files. If a CA "
 	"certificate file has its default name but contains the wrong certificate, the command "
 	"replaces it. Other settings are kept. If nothing needs to change, no files are written "

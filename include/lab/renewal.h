@@ -55,6 +55,12 @@ MUST_CHECK int renewal_begin(const struct lab *lab, struct renewal *renewal, str
 void renewal_add_cluster(const struct lab *lab, struct renewal *renewal, const char *cluster_id);
 
 /*
+ * Records the client configurations that list no cluster yet, so that renewal_finish() fills them
+ * in. Returns true if there are any.
+ */
+bool renewal_add_unconfigured(const struct lab *lab, struct renewal *renewal);
+
+/*
  * Updates the client configurations in which renewal_begin() found only deleted clusters. The
  * replacement clusters are copied from cloudhsm-cli's configuration file. Call this while
  * lab->config still holds the configuration lock. If an update fails, the function continues with

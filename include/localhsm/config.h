@@ -37,7 +37,8 @@ char *config_find_ca_file(const char *client_dir, const char *cluster_id, const 
 
 /*
  * Whose configuration it is: the files are etc/cloudhsm-<program>.cfg and run/cloudhsm-<program>.log. Functions
- * that name none are about cloudhsm-cli. What has no file of its own yet uses that of cloudhsm-cli.
+ * that name none are about cloudhsm-cli. A program without a file uses cloudhsm-cli's if config_share()
+ * has marked it, and otherwise the shipped template.
  */
 #define CONFIG_CLI "cli"
 #define CONFIG_PKCS11 "pkcs11"
@@ -87,12 +88,6 @@ MUST_CHECK int config_new_for(
 MUST_CHECK int config_edit_for(const char *program, const char *client_dir,
     const struct file_owner *owner, struct config **config, struct error *err);
 /*
- * A library's first configuration begins as a copy of cloudhsm-cli's. In strict mode this makes it
- * the template instead, unless the caller replaces all that was copied. ERR_MEMORY.
- */
-MUST_CHECK int config_limit_copy(
-    struct config *config, bool gets_cluster, bool gets_ca_file, struct error *err);
-/*
  * Returns true if a library's list of clusters is still a copy of cloudhsm-cli's. On AWS, the
  * library would have no cluster yet, so the list must not make its configure tool fail.
  */
@@ -104,7 +99,7 @@ MUST_CHECK int config_keep_cluster(
     struct config *config, const char *cluster_id, struct error *err);
 /* Lets config_save() write a bind-mounted file. See FILE_ALLOW_IN_PLACE. */
 void config_allow_in_place(struct config *config);
-/* Marks the configuration of cloudhsm-cli as that of all programs, even in strict mode. ERR_MEMORY. */
+/* Marks the configuration of cloudhsm-cli as that of all programs. ERR_MEMORY. */
 MUST_CHECK int config_share(struct config *config, struct error *err);
 bool config_is_shared(const struct config *config);
 void config_free(struct config *config); /* takes NULL */

@@ -240,10 +240,10 @@ MUST_CHECK int host_edit_config(struct host *host, struct error *err);
 /* Saves the edited configuration. Returns the errors of config_save(). */
 MUST_CHECK int host_save_config(const struct host *host, struct error *err);
 /*
- * Returns true if the per-user client configuration still refers to a cluster, but the estate no
- * longer exists. Call host_find() first.
+ * Returns true if there is no estate, or if it has no initialized cluster with an HSM. Returns
+ * false if the estate can't be read. Call host_find() first.
  */
-bool host_is_orphaned(struct host *host);
+bool host_lacks_cluster(const struct host *host);
 /*
  * Checks that the configuration can be loaded and that the estate exists. Returns the error code
  * that host_open_client() would return for such a problem, or 0. This function doesn't use OpenSSL.

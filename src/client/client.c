@@ -228,12 +228,14 @@ static int refuse_certificate(
 static int check_unverified(const struct client *client, const char *certificate,
     const char *anchor, const struct error *reason, struct error *err)
 {
-	if (!crypto_certificate_is_among(certificate, anchor))
-		return refuse_certificate(client, reason, err);
-	if (leniency_allows(LENIENCY_CLUSTER_CERTIFICATE_AS_CA))
-		return 0;
-	refuse_certificate(client, reason, err);
-	return leniency_blame(LENIENCY_CLUSTER_CERTIFICATE_AS_CA, err);
+	const int rc = refuse_certificate(client, reason, err);
+
+	if (crypto_certificate_is_among(certificate, anchor))
+		error_advise(err,
+		    "The CA file contains the cluster's own certificate. Use the certificate of "
+		    "the CA that signed it, which you passed to initialize-cluster as the trust "
+		    "anchor.");
+	return rc;
 }
 
 static int verify_certificate(

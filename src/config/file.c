@@ -122,7 +122,12 @@ static int read_own_tree(struct config *config, struct error *err)
 	return config_follow_move(config, err);
 }
 
-/* A program that has no file of its own has cloudhsm-cli's settings, except the log. */
+static int use_template(struct config *config, struct error *err);
+
+/*
+ * A program that has no file of its own has cloudhsm-cli's settings, except the log, if 'localhsm
+ * up' or 'localhsm join' wrote them. Otherwise, the program isn't configured, as on AWS.
+ */
 static int borrow(struct config *config, struct error *err)
 {
 	char *own = config->path;
@@ -135,8 +140,12 @@ static int borrow(struct config *config, struct error *err)
 		rc = error_raise(err, ERR_MEMORY);
 	if (rc == 0)
 		rc = read_own_tree(config, err);
-	if (rc == 0)
-		config_note_borrowed(config);
+	if (rc == 0 && config_is_shared(config)) {
+		config->has_copied_clusters = true;
+		json_remove(config->root, CONFIG_SHARED_MEMBER);
+	} else if (rc == 0) {
+		rc = use_template(config, err);
+	}
 	if (rc == 0 && strcmp(config_log_file(config), other_log) == 0)
 		rc = config_set_logging(config, "log_file", log, err);
 	free(config->path);
@@ -175,8 +184,6 @@ static int load(const char *program, const char *client_dir, const char *file,
 		return rc;
 	assert(loaded);
 	rc = config_check_servers(loaded->root, loaded->path, err);
-	if (rc == 0)
-		rc = config_check_borrowed(loaded, err);
 	if (rc != 0)
 		config_free(loaded);
 	else
@@ -308,6 +315,16 @@ static bool set_template_logging(struct config *config)
 	return false;
 }
 
+/* Replaces all settings with those of the shipped template. */
+static int use_template(struct config *config, struct error *err)
+{
+	json_free(config->root);
+	config->root = json_new_object();
+	if (config->root && set_template_clusters(config) && set_template_logging(config))
+		return 0;
+	return error_raise(err, ERR_MEMORY);
+}
+
 int config_new_for(
     const char *program, const char *client_dir, struct config **config, struct error *err)
 {
@@ -316,13 +333,12 @@ int config_new_for(
 
 	if (rc != 0 || !made)
 		return rc;
-	made->root = json_new_object();
-	if (!made->root || !set_template_clusters(made) || !set_template_logging(made)) {
+	rc = use_template(made, err);
+	if (rc != 0)
 		config_free(made);
-		return error_raise(err, ERR_MEMORY);
-	}
-	*config = made;
-	return 0;
+	else
+		*config = made;
+	return rc;
 }
 
 int config_new(const char *client_dir, struct config **config, struct error *err)

@@ -19,7 +19,7 @@
 /*
  * This JSON field marks a cloudhsm-cli configuration file that localhsm generated. Other client
  * programs, such as the PKCS #11 library, may use a marked file if they have no configuration file
- * of their own. This is allowed even in strict mode.
+ * of their own. Otherwise, each program needs its own file, as on AWS.
  */
 #define CONFIG_SHARED_MEMBER "localhsm_shared"
 /* This JSON field marks a library's file for which config_has_copied_clusters() is true. */
@@ -49,12 +49,7 @@ struct config {
 	char *default_ca, *other_ca;
 	char *other_log;
 	bool is_sdk3;
-	bool is_from_code; /* See config_mark_from_code(). */
-	/*
-	 * True if this program has no configuration file of its own, and is using the user's
-	 * cloudhsm-cli configuration instead.
-	 */
-	bool is_borrowed;
+	bool is_from_code;        /* See config_mark_from_code(). */
 	bool has_copied_clusters; /* See config_has_copied_clusters(). */
 	bool allows_in_place;     /* See config_allow_in_place(). */
 	unsigned minimum_nodes;   /* Client SDK 3's create_object_minimum_nodes, or 0 if not set */
@@ -72,18 +67,6 @@ MUST_CHECK int config_lock(const char *client_dir, const struct file_owner *owne
  */
 MUST_CHECK int config_read_sdk3(
     const char *path, bool is_client, struct config *into, struct json **root, struct error *err);
-
-/*
- * A client program that has no configuration file can borrow the cloudhsm-cli configuration. Call
- * this function after loading a borrowed configuration. It sets the 'is_borrowed' flag if strict
- * mode should reject the borrowing (see config_check_borrowed()).
- */
-void config_note_borrowed(struct config *config);
-/*
- * Returns ERR_CONFIG_HOSTNAME if strict mode is on and the program is borrowing the user's
- * cloudhsm-cli configuration. On AWS, each client program needs its own configuration file.
- */
-MUST_CHECK int config_check_borrowed(const struct config *config, struct error *err);
 
 /*
  * Updates the file paths in the configuration if the client directory has moved. Fails only if

@@ -173,8 +173,8 @@ int config_read_sdk3(
 }
 
 /*
- * Falls back to the cloudhsm-cli configuration, provided that it describes exactly one cluster. On
- * success, replaces *config and returns true.
+ * Falls back to the cloudhsm-cli configuration, provided that it is shared and describes exactly
+ * one cluster. On success, replaces *config and returns true.
  */
 static bool borrow(struct config **config)
 {

@@ -17,8 +17,6 @@
 #define NO_QUORUM                                                                                  \
 	"This library can't submit a quorum approval. Use a key that doesn't require one, or use " \
 	"cloudhsm-cli."
-#define JCE_CHOOSE_CLUSTER                                                                         \
-	"Run {configure} --cluster-id <CLUSTER ID>, or pass a CloudHsmProviderConfig."
 #define USE_PERMITTED                                                                              \
 	"Use an algorithm that this cluster permits. For the permitted algorithms, see "           \
 	"localhsm-policy(7). If your real cluster is not in FIPS mode, create the test cluster "   \
@@ -41,8 +39,11 @@ static const struct advice replacements[] = {
     {ERR_NOT_LOGGED_IN, LOG_IN, PKCS11_LOG_IN, JCE_LOG_IN},
     {ERR_USER_REQUIRED, LOG_IN, PKCS11_LOG_IN, JCE_LOG_IN},
     {ERR_CRYPTO_USER_REQUIRED, LOG_IN, PKCS11_LOG_IN, JCE_LOG_IN},
-    {ERR_CONFIG_HOSTNAME, .jce = JCE_CHOOSE_CLUSTER},
-    {ERR_MANY_CLUSTERS, .jce = JCE_CHOOSE_CLUSTER},
+    {ERR_CONFIG_HOSTNAME,
+	.jce = "Pass a CloudHsmProviderConfig, or run 'localhsm doctor', which prints the command "
+	       "that configures the provider."},
+    {ERR_MANY_CLUSTERS,
+	.jce = "Run {configure} --cluster-id <CLUSTER ID>, or pass a CloudHsmProviderConfig."},
     {ERR_QUORUM_REQUIRED, NO_QUORUM},
     {ERR_QUORUM_FAILED, NO_QUORUM},
     {ERR_POLICY, .jce = USE_PERMITTED

@@ -204,15 +204,6 @@ static int load_config(struct host *host, const char *file, struct error *err)
 	return rc;
 }
 
-bool host_is_orphaned(struct host *host)
-{
-	struct error ignored = ERROR_INIT;
-
-	return home_is_own(&host->home) &&
-	       host_open_estate(host, false, &ignored) == ERR_ESTATE_MISSING &&
-	       load_config(host, NULL, &ignored) == 0 && !config_is_template(host->config);
-}
-
 static void log_alternative_behavior(const struct ports *ports)
 {
 	const enum guess_id id = guess_chosen();
@@ -280,25 +271,39 @@ static int note_cluster(void *found, const struct cluster_view *cluster, struct 
 }
 
 /*
- * Returns true if any Region has an initialized cluster with at least one HSM. It opens the
- * database separately, so 'host' isn't modified.
+ * Sets *found if any Region has an initialized cluster with at least one HSM. This function opens
+ * the database separately, so 'host' isn't modified.
  */
-static bool has_usable_cluster(const struct host *host)
+static int find_usable_cluster(const struct host *host, bool *found)
 {
 	struct error ignored = ERROR_INIT;
 	struct estate *estate = NULL, *regional;
 	const char *region;
-	bool found = false;
 	int rc = estate_open(
 	    host->home.estate, false, home_owner(&host->home), &host->ports, &estate, &ignored);
 
-	for (size_t i = 0; rc == 0 && !found && (region = estate_region_at(i)) != NULL; i++) {
+	for (size_t i = 0; rc == 0 && !*found && (region = estate_region_at(i)) != NULL; i++) {
 		rc = estate_in_region(estate, region, &regional, &ignored);
 		if (rc == 0)
-			rc = estate_each_cluster(regional, note_cluster, &found, &ignored);
+			rc = estate_each_cluster(regional, note_cluster, found, &ignored);
 	}
 	estate_close(estate);
-	return found;
+	return rc;
+}
+
+static bool has_usable_cluster(const struct host *host)
+{
+	bool found = false;
+
+	return find_usable_cluster(host, &found) == 0 && found;
+}
+
+bool host_lacks_cluster(const struct host *host)
+{
+	bool found = false;
+	const int rc = find_usable_cluster(host, &found);
+
+	return rc == ERR_ESTATE_MISSING || (rc == 0 && !found);
 }
 
 /*
@@ -314,9 +319,8 @@ static void explain_missing_config(const struct host *host, struct error *err)
 
 /*
  * Sets 'err' for a configuration file that still contains the placeholder HSM address, and returns
- * the error code. If the file belongs to a library, the hint suggests that library's configure
- * tool, such as configure-pkcs11. The default hint suggests configure-cli and 'localhsm up', which
- * wouldn't update a library's file.
+ * the error code. The default hint suggests configure-cli and 'localhsm up', which wouldn't help a
+ * library that has its own file, or whose host was configured only for cloudhsm-cli.
  */
 static int refuse_template(const struct host *host, struct error *err)
 {
@@ -324,8 +328,10 @@ static int refuse_template(const struct host *host, struct error *err)
 	struct hint_reader file = {.component = CONFIG_CLI};
 
 	config_describe_file(host->home.client, config_path(host->config), &file);
-	if (strcmp(file.component, CONFIG_CLI) != 0)
-		error_advise(err, "Run '{configure} --cluster-id <CLUSTER ID>'.");
+	if (strcmp(file.component, CONFIG_CLI) != 0 ||
+	    (!file.foreign_config && config_state_at(host->home.client) == CONFIG_CONFIGURED))
+		error_advise(err, "As on AWS, each library needs its own configuration. Run "
+				  "'localhsm doctor', which prints the whole command.");
 	else if (has_usable_cluster(host))
 		error_advise(err, "Run 'localhsm join' to configure all clusters in the estate, "
 				  "or '{configure} -a <HSM IP>' to configure one of them.");

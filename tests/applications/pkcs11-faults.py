@@ -181,7 +181,7 @@ class FaultTest(unittest.TestCase):
         self.estate.run("configure-pkcs11", "-a", "10.9.9.8", check=True)
         self.assertIn("run 'configure-pkcs11 --cluster-id", advice())
         own.write_text(own.read_text().replace("10.9.9.8", "%%HSM_IP_ADDRESS%%"))
-        self.assertIn("Run 'configure-pkcs11 --cluster-id <CLUSTER ID>'", advice())
+        self.assertIn("Run 'localhsm doctor'", advice())
         self.estate.run("configure-pkcs11", "--cluster-id", self.estate.clusters["source"], check=True)
         own.write_text(own.read_text().replace("customerCA", "absent"))
         self.assertIn("'configure-pkcs11 --hsm-ca-cert", advice())

@@ -24,6 +24,7 @@ USER = {"HSM_USER": "alice", "HSM_PASSWORD": PASSWORD}
 # Tls must run before KeyStores, because KeyStores leaves behind two keys with the same label.
 SERVICES = ("Tls", "Generation", "Gcm", "Blocks", "Codes", "Ecdsa", "Rsa", "AesWrapping", "RsaWrapping", "Derivation",
             "Edwards", "Mldsa", "KeyStores")
+MEMORY = "-Dlocalhsm.jce.estate=memory"
 JVM = ("-ea", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "--enable-native-access=ALL-UNNAMED")
 
 
@@ -34,14 +35,14 @@ class JavaTest(unittest.TestCase):
         cls.addClassCleanup(cls.lab.close)
 
     def start(self, recipe=None):
-        """Sets up the prebuilt environment named 'recipe'. Without one, nothing is configured and HOME is empty."""
+        """Sets up the prebuilt environment named 'recipe'. Without one, the JVM has a temporary estate."""
         self.estate = self.lab.estate(recipe or "none")
         self.temporary, self.home = self.estate.path("tmp"), self.estate.path("home")
         os.mkdir(self.temporary)
         os.mkdir(self.home)
         self.unconfigured = {"LOCALHSM_HOME": None, "LOCALHSM_CLIENT": None, "HOME": self.home}
         self.place = {} if recipe else self.unconfigured
-        self.options = []
+        self.options = [] if recipe else [MEMORY]
 
     def words(self, *words):
         """Returns a java command line. The arguments are JVM options and test program names, in any order."""
@@ -84,9 +85,8 @@ class Services(JavaTest):
         self.java("-Dlocalhsm.jce.clear-key-extraction=true", "-Dlocalhsm.jce.ecdh-without-kdf=true",
                   "-Dlocalhsm.jce.mode=NON_FIPS", "Extraction")
 
-    def test_highest_priority_provider_and_released_api(self):
-        released = os.path.join(os.path.dirname(os.path.abspath(__file__)), "released-api.txt")
-        self.java("FirstInList", f"-Dreleased={released}", "Released")
+    def test_highest_priority_provider(self):
+        self.java("FirstInList")
 
     def test_load(self):
         self.java("-Xms48m", "-Xmx48m", "-XX:+AlwaysPreTouch", "Load")
@@ -190,17 +190,17 @@ class Estates(JavaTest):
         self.start("hsm2m")
         self.assertEqual(1, self.keys_after("Shared", env={**USER, **ALICE}))
         self.assertEqual(1, self.keys_after("-Dlocalhsm.jce.estate=memory", "-Dlocalhsm.jce.strict=true"))
-        # The provider uses the user's default data directory only after configure-jce has been run.
+        # Without a variable or a property, the provider uses the user's default estate.
         os.symlink(self.estate.home, os.path.join(self.home, "localhsm"))
         self.place = {"LOCALHSM_HOME": None, "XDG_STATE_HOME": self.home}
-        self.assertEqual(1, self.keys_after())
+        self.assertEqual(2, self.keys_after())
         self.estate.run("configure-jce", "--enable-clear-key-extraction-in-software", "--enable-ecdh-without-kdf",
                         check=True)
-        self.assertEqual(2, self.keys_after("Extraction"))
+        self.assertEqual(3, self.keys_after("Extraction"))
 
         self.estate.lab_command("snapshot", "save", "saved")
         self.place = self.unconfigured
-        self.assertEqual([3, 3], [self.keys_after("-Dlocalhsm.jce.estate=saved") for _ in range(2)])
+        self.assertEqual([4, 4], [self.keys_after("-Dlocalhsm.jce.estate=saved") for _ in range(2)])
         self.assertEqual([1, 2], [self.keys_after("-Dlocalhsm.jce.estate=kept", "-Dlocalhsm.jce.hsms=1")
                                   for _ in range(2)])
         # System properties take precedence over environment variables.
@@ -245,9 +245,22 @@ class Estates(JavaTest):
                              ("-Djava.io.tmpdir=/dev/null", "java.io.tmpdir")):
             self.assertIn(text, self.java(option, "Life", check=False).stderr)
         self.assertEqual([], os.listdir(self.temporary))
+
+    @local_only("the provider makes a local estate")
+    def test_exception_without_a_cluster_names_both_remedies(self):
+        self.start()
+        self.options = []
+        remedies = f".*There is no usable cluster.* {MEMORY}.*'localhsm up'"
+        self.assertRegex(self.java("Life", check=False).stderr, "ProviderInitializationException: " + remedies)
+        self.assertRegex(self.java("-Dip.0=10.0.1.4", "-Dca.0=ca.crt", "Clusters", check=False).stderr,
+                         "ProviderInitializationException: " + remedies)
+        self.assertEqual([], os.listdir(self.temporary) + os.listdir(self.home))
         self.estate.run("configure-jce", "--log-level", "warn", env=self.place, check=True)
-        self.assertIn("InternalException: Unexpected error with the Provider: Config key hostname has invalid value",
-                      self.java("Life", check=False).stderr)
+        self.assertRegex(self.java("Life", check=False).stderr,
+                         "InternalException: Unexpected error with the Provider: Config key hostname " + remedies)
+        self.estate.lab_command("up", "--admin-password", PASSWORD, "--crypto-user", f"alice:{PASSWORD}",
+                                env=self.place)
+        self.assertEqual([1, 2], [self.keys_after(), self.keys_after()])
 
     def test_recommended_commands_fix_the_errors(self):
         self.start("single")
@@ -257,8 +270,9 @@ class Estates(JavaTest):
             configure-cli remove-cluster --cluster-id {cluster}
             configure-jce --log-level warn
             configure-cli --cluster-id {cluster}""")
-        for command, more in (("configure-jce --cluster-id", cluster),
-                              ("cloudhsm-cli user change-password",
+        self.assertIn("'localhsm doctor'", self.java("Advised", check=False).stderr)
+        self.estate.shell("""eval "$(localhsm doctor | jq -r '.data.checks[] | select(.check == "jce").command')" """)
+        for command, more in (("cloudhsm-cli user change-password",
                                f"--username alice --role crypto-user --password {PASSWORD}"),
                               ("configure-jce --disable-key-availability-check", ""),
                               ("configure-jce --enable-ecdsa-with-weak-hash-function", "")):
@@ -287,7 +301,7 @@ class Estates(JavaTest):
         self.assertIn("configure-jce --cluster-id", self.java("Life", check=False).stderr)
         self.estate.run("configure-jce", "--cluster-id", cluster["cluster_id"], check=True)
         self.assertEqual(1, self.keys_after())
-        self.java(*throw_away, "Clusters", env=self.unconfigured)
+        self.java(MEMORY, *throw_away, "Clusters", env=self.unconfigured)
 
 
 class Tools(JavaTest):

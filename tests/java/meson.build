@@ -11,7 +11,7 @@ endif
 sources = []
 foreach name : ['Advice', 'Advised', 'AesWrapping', 'Blocks', 'Closing', 'Clusters', 'Codes', 'Controlled',
     'Derivation', 'Drilled', 'Ecdsa', 'EcTls', 'Edwards', 'Extraction', 'FirstInList', 'Gcm', 'Generation', 'Idle',
-    'KeyStores', 'Life', 'Load', 'Logins', 'Mistakes', 'Mldsa', 'NeedsOptions', 'Program', 'Quorum', 'Released',
+    'KeyStores', 'Life', 'Load', 'Logins', 'Mistakes', 'Mldsa', 'NeedsOptions', 'Program', 'Quorum',
     'Risks', 'Rsa', 'RsaWrapping', 'SecondProvider', 'Shared', 'SoftwareKey', 'Tls', 'Unapproved']
   sources += files('src' / name + '.java')
 endforeach

@@ -449,7 +449,9 @@ SCRIPTS = {
     "CONFIG_HOSTNAME in the file of a library": Script(
         "hsm2m", "configure-pkcs11 remove-cluster --cluster-id $source\n"
         "export CLOUDHSM_CONFIG_FILENAME=$LOCALHSM_CLIENT/etc/cloudhsm-pkcs11.cfg", "cloudhsm-cli user list",
-        "configure-pkcs11 --cluster-id $source; cloudhsm-cli user list"),
+        """unset CLOUDHSM_CONFIG_FILENAME
+        eval "$(localhsm doctor | jq -r '.data.checks[] | select(.check == "pkcs11").command')"
+        CLOUDHSM_CONFIG_FILENAME=$LOCALHSM_CLIENT/etc/cloudhsm-pkcs11.cfg cloudhsm-cli user list"""),
     "HSM_DISCONNECTED before the initialisation": Script(
         "signed", "configure-cli --cluster-id $source --hsm-ca-cert customerCA.crt", "cloudhsm-cli user list",
         "follow 's/<CERTIFICATE>/cluster.crt/; s/<CA CERTIFICATE>/customerCA.crt/'; cloudhsm-cli user list",
@@ -568,7 +570,7 @@ ADVISED = [
     ("connect-hints.c", "--hsm-ca-cert", ("terminal/next_steps.py", "test_the_certificate_of_the_ca")),
     ("coverage.c", "to see the cause and the repair", "KEY_NOT_SYNCHRONIZED on an HSM that lacks the owner"),
     ("error.c", "uses logical replication", ("postgres/surroundings.py", "test_a_publication_that_is_newer")),
-    ("host.c", "--cluster-id <CLUSTER ID>", "CONFIG_HOSTNAME in the file of a library"),
+    ("host.c", "prints the whole command", "CONFIG_HOSTNAME in the file of a library"),
     ("host.c", "to configure all clusters", "CONFIG_HOSTNAME without a cluster"),
     ("names.c", "Specify the cluster's ID", ("features/up/names.py", "reject_a_name_and_give_the_id")),
     ("public.c", "the handle of a public key", "KEY_NOT_SINGLE in exportPubKey"),

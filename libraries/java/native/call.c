@@ -71,7 +71,6 @@ static const struct operation {
     {"withdraw-note", NEEDS_NOTHING, run_withdraw_note},
     {"report", NEEDS_NOTHING, run_report},
     {"check-leniency", NEEDS_SESSION, run_check_leniency},
-    {"is-configured", NEEDS_NOTHING, run_is_configured},
     {"open", NEEDS_EXCLUSIVE_LOCK, run_open},
     {"close", NEEDS_EXCLUSIVE_LOCK, run_close},
     {"make-scratch", NEEDS_EXCLUSIVE_LOCK, run_make_scratch},

@@ -109,7 +109,7 @@ void call_write_text(struct call *call, const char *text);
 typedef int operation_fn(struct call *call);
 
 /* Operations that manage sessions and logins, implemented in session.c. */
-operation_fn run_is_configured, run_open, run_close, run_login, run_logout, run_check_leniency;
+operation_fn run_open, run_close, run_login, run_logout, run_check_leniency;
 /* Returns the state of the session with the given number, or NULL if that session is closed. */
 struct application *session_find(uint64_t number);
 /* Returns the state of the most recently opened session, or NULL if no session is open. */

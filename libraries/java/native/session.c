@@ -29,23 +29,6 @@ static char *find_prefix(void)
 	return file_exists(JAVA_PREFIX "/bin/localhsm") ? strdup(JAVA_PREFIX) : NULL;
 }
 
-/*
- * Tells the Java code whether the configuration file cloudhsm-jce.cfg exists. The file counts as
- * missing if it refers to an estate that has been deleted.
- */
-int run_is_configured(struct call *call)
-{
-	struct host host;
-
-	host_init(&host, find_prefix);
-	host.program = CONFIG_JCE;
-	bytes_append_u64(call->response, host_find(&host, HOME_READ, &call->err) == 0 &&
-					     config_exists_for(CONFIG_JCE, host.home.client) &&
-					     !host_is_orphaned(&host));
-	host_close(&host);
-	return 0;
-}
-
 /* The settings that an application passes in a CloudHsmProviderConfig. */
 struct settings {
 	/*
@@ -103,26 +86,18 @@ static int configure(struct host *host, const struct settings *settings, struct 
 }
 
 /*
- * Keeps the KEY_AVAILABILITY_CHECK option compatible with earlier localhsm releases. On AWS,
- * setting the option to true disables the key availability check. In earlier localhsm releases,
- * setting it to false did. We therefore disable the check for false too, unless localhsm's strict
- * mode is on.
+ * Puts both ways to get a cluster in the error's message, because test runners often omit an
+ * exception's cause. The property comes first, so that a unit test doesn't end up with the user's
+ * own keys.
  */
-static int read_availability_option(
-    struct application *application, const struct list *options, struct error *err)
+static void explain_missing_cluster(struct error *err)
 {
-	static const char name[] = "disable_key_availability_check";
-	int rc = 0;
-
-	application_begin(application);
-	for (size_t i = 0; rc == 0 && i + 1 < options->count; i += 2) {
-		if (strcmp(options->strings[i], name) == 0 &&
-		    strcmp(options->strings[i + 1], "false") == 0 &&
-		    leniency_allows(LENIENCY_JCE_AVAILABILITY_OPTION))
-			rc = config_set_option_flag(application->host.config, 0, name, true, err);
-	}
-	application_end(application);
-	return rc;
+	error_drop_advice(err);
+	error_append(err,
+	    "%sThere is no usable cluster. To give a test its own temporary cluster, start Java "
+	    "with -Dlocalhsm.jce.estate=memory. To create a cluster that keeps its keys, run "
+	    "'localhsm up'",
+	    error_joint(err));
 }
 
 static int connect_to(struct application *application, const char *directory,
@@ -137,8 +112,10 @@ static int connect_to(struct application *application, const char *directory,
 		rc = configure(host, settings, err);
 	if (rc == 0)
 		rc = application_open(application, err);
-	if (rc == 0)
-		rc = read_availability_option(application, &settings->options, err);
+	/* A second attempt to reach a PostgreSQL server would only add a delay. */
+	if (rc != 0 && rc != ERR_DATABASE_CONNECT && !has_directory && host->home.estate &&
+	    host_lacks_cluster(host))
+		explain_missing_cluster(err);
 	if (rc != 0) {
 		struct error advised = *err;
 

@@ -60,6 +60,11 @@ void doctor_report_unreadable(struct doctor *doctor, const char *check, const st
 void doctor_check_database(struct doctor *doctor, const struct share_view *view);
 /* Checks the configuration file, connections, and log file of each Client SDK 5 component. */
 void doctor_check_components(struct doctor *doctor);
+/*
+ * Loads the configuration that shows how to configure another program: that of cloudhsm-cli, or
+ * else of the first configured library. Returns NULL if there is none. The caller frees the result.
+ */
+struct config *doctor_load_model(const struct doctor *doctor);
 void doctor_check_sdk3(struct doctor *doctor);
 void doctor_check_openssl(struct doctor *doctor);
 /*
@@ -139,6 +144,8 @@ void doctor_target_infer(struct doctor *doctor, const struct doctor_entry *entry
     struct doctor_target *target);
 /* If the user must choose the cluster, says so in the most recent finding. */
 void doctor_offer_choices(struct doctor *doctor, const struct doctor_target *target);
+/* Returns true if the entry's CA file contains this PEM certificate, which may be NULL. */
+bool doctor_ca_file_contains(const struct doctor_entry *entry, const char *certificate);
 /* Returns true if the entry's CA file contains the target's CA certificate. */
 bool doctor_target_is_trusted(const struct doctor_entry *entry, const struct doctor_target *target);
 void doctor_target_done(struct doctor_target *target);

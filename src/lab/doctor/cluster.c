@@ -111,7 +111,13 @@ static void report_ca(struct doctor *doctor, const struct doctor_entry *entry,
 	if (doctor_report_no_access(doctor, check, path) ||
 	    doctor_report_der_ca(doctor, check, path))
 		return;
-	if (error->code == ERR_CERTIFICATE && pem_check_certificate(path, &reason) == 0)
+	if (doctor_ca_file_contains(entry, target->view.cluster_certificate))
+		doctor_report(doctor, check, DOCTOR_BROKEN,
+		    "The CA file %s contains the certificate of cluster %s, not a CA certificate. "
+		    "Use the CA certificate that you passed to initialize-cluster as the trust "
+		    "anchor",
+		    path, target->view.cluster_id);
+	else if (error->code == ERR_CERTIFICATE && pem_check_certificate(path, &reason) == 0)
 		doctor_report(doctor, check, DOCTOR_BROKEN,
 		    "The file %s doesn't contain the correct CA certificate for cluster %s", path,
 		    target->view.cluster_id);
@@ -271,17 +277,8 @@ static bool report_leniencies(struct doctor *doctor, const struct doctor_entry *
 		if (is_strict)
 			doctor_localhsm(doctor, "set", "strict", "off");
 	}
-	if (recorder->used[LENIENCY_CLUSTER_CERTIFICATE_AS_CA]) {
-		doctor_report(doctor, check, result,
-		    "The CA file %s contains the certificate of cluster %s, not a CA certificate. "
-		    "Replace the file with the CA certificate that you passed to "
-		    "initialize-cluster as the trust anchor. %s",
-		    ca_file, target->view.cluster_id, effect);
-		doctor_repair_entry(doctor, entry, target, NULL);
-	}
 	return is_strict &&
-	       (recorder->used[LENIENCY_WRONG_PORT] || recorder->used[LENIENCY_CERTIFICATE_TIME] ||
-		   recorder->used[LENIENCY_CLUSTER_CERTIFICATE_AS_CA]);
+	       (recorder->used[LENIENCY_WRONG_PORT] || recorder->used[LENIENCY_CERTIFICATE_TIME]);
 }
 
 /* Finds the entry's cluster. A cluster without HSMs has no address, so its CA must identify it. */

@@ -78,6 +78,57 @@ static void check_clusters(struct doctor *doctor, struct doctor_entry entry)
 	client_free(client);
 }
 
+struct config *doctor_load_model(const struct doctor *doctor)
+{
+	const struct home *home = &doctor->host->home;
+
+	for (size_t i = 0; i <= ARRAY_LENGTH(libraries); i++) {
+		const char *name = i == 0 ? cli.name : libraries[i - 1].name;
+		struct error ignored = ERROR_INIT;
+		struct config *config = NULL;
+
+		if (config_load_for(name, home->client, &config, &ignored) == 0 &&
+		    !config_is_template(config) &&
+		    doctor->host->complete(home, config, &ignored) == 0)
+			return config;
+		config_free(config);
+	}
+	return NULL;
+}
+
+/* Adds the options without which a library couldn't do what the model's program can do. */
+static void add_options_of(struct doctor *doctor, const struct config *model)
+{
+	bool has_certificate = false, has_key = false;
+	const char *certificate = config_mtls_certificate(model, 0, &has_certificate);
+	const char *key = config_mtls_key(model, 0, &has_key);
+
+	if (has_certificate && has_key)
+		doctor_words(doctor, "--client-cert-hsm-tls-file", certificate,
+		    "--client-key-hsm-tls-file", key);
+	if (!config_key_availability_check(model, 0))
+		doctor_words(doctor, "--disable-key-availability-check");
+}
+
+/* Adds steps that configure a library for the cluster that this host's other programs use. */
+static void repair_unconfigured_library(struct doctor *doctor, const struct doctor_entry *library)
+{
+	struct config *model = doctor_load_model(doctor);
+	const struct doctor_entry entry = {library->component, model, 0};
+	struct doctor_target target = {.estate = NULL};
+
+	if (model && doctor->estate && config_cluster_count(model) == 1)
+		doctor_target_find(doctor, &entry, &target);
+	if (target.estate) {
+		doctor_repair_addresses(doctor, &entry, &target);
+		add_options_of(doctor, model);
+	} else {
+		doctor_repair_unknown_cluster(doctor, library);
+	}
+	doctor_target_done(&target);
+	config_free(model);
+}
+
 static bool has_library(const struct doctor *doctor)
 {
 	for (size_t i = 0; i < ARRAY_LENGTH(libraries); i++) {
@@ -109,7 +160,10 @@ static void report_unconfigured(
 		? "No cluster is configured, because %s still contains only placeholder values"
 		: "No cluster is configured, because %s does not exist",
 	    path);
-	doctor_repair_unknown_cluster(doctor, entry);
+	if (is_cli || !entry->component->tool)
+		doctor_repair_unknown_cluster(doctor, entry);
+	else
+		repair_unconfigured_library(doctor, entry);
 }
 
 static void report_unloaded(struct doctor *doctor, const struct doctor_entry *entry,
@@ -176,52 +230,25 @@ static bool check_file(struct doctor *doctor, const struct component *component,
 	return first < doctor->n_findings && doctor->findings[first].result == DOCTOR_OK;
 }
 
-/* Adds steps that configure a library for the cluster of cloudhsm-cli, if there is only one. */
-static void repair_like_cli(struct doctor *doctor, const struct component *library)
-{
-	struct doctor_target target = {.estate = NULL};
-	struct error ignored = ERROR_INIT;
-	struct config *config = NULL;
-	const int rc = config_load(doctor->host->home.client, &config, &ignored);
-	const struct doctor_entry entry = {library, config, 0};
-
-	if (rc == 0 && config_cluster_count(config) == 1)
-		doctor_target_find(doctor, &entry, &target);
-	if (target.estate)
-		doctor_repair_addresses(doctor, &entry, &target);
-	else
-		doctor_repair_unknown_cluster(doctor, &(struct doctor_entry){library});
-	doctor_target_done(&target);
-	config_free(config);
-}
-
 /*
- * Checks a library that has no configuration file and therefore falls back to the cloudhsm-cli
- * configuration. The library might be unused, so the result is never worse than a warning.
+ * Checks a library that has no configuration file. The host might not use the library, so the
+ * result is never a warning or a failure.
  */
 static void check_library_without_file(
     struct doctor *doctor, const struct component *library, bool cli_works)
 {
-	struct error error = ERROR_INIT;
-	struct config *config = NULL;
-	const int rc = config_load_for(library->name, doctor->host->home.client, &config, &error);
+	struct config *model = doctor_load_model(doctor);
 
-	if (strcmp(library->name, CONFIG_JCE) == 0 && !doctor_variable(doctor, "LOCALHSM_HOME")) {
-		doctor_report(doctor, library->name, DOCTOR_OK,
-		    "By default, each JVM gets its own temporary estate, because this library has "
-		    "no configuration file and LOCALHSM_HOME isn't set. To use one of your "
-		    "clusters instead, run 'configure-jce --cluster-id ID'");
-	} else if (!cli_works) {
+	if (model && !config_is_shared(model)) {
 		doctor_report(doctor, library->name, DOCTOR_SKIPPED,
-		    "This library wasn't checked, because it uses the same configuration file as "
-		    "cloudhsm-cli. Fix the problem that is reported for cloudhsm-cli, and then run "
-		    "'localhsm doctor' again");
-	} else if (rc != 0) {
-		doctor_report(doctor, library->name, DOCTOR_WARNING,
-		    "This library has no configuration file. When localhsm is in strict mode, each "
-		    "library needs its own configuration file");
-		repair_like_cli(doctor, library);
-	} else if (config_cluster_count(config) > 1 && !library->allows_several_clusters) {
+		    "This library can't connect until it has its own configuration file, as on "
+		    "AWS. Configure the library if you use it");
+		repair_unconfigured_library(doctor, &(struct doctor_entry){library});
+	} else if (!model || !cli_works) {
+		doctor_report(doctor, library->name, DOCTOR_SKIPPED,
+		    "This library has no configuration file, so it wasn't checked. Fix the problem "
+		    "that is reported for cloudhsm-cli, and then run 'localhsm doctor' again");
+	} else if (config_cluster_count(model) > 1 && !library->allows_several_clusters) {
 		doctor_report(doctor, library->name, DOCTOR_SKIPPED,
 		    "This library supports only one cluster, but the cloudhsm-cli configuration "
 		    "lists several. Before you use the library, select a cluster with %s",
@@ -230,7 +257,7 @@ static void check_library_without_file(
 		doctor_report(doctor, library->name, DOCTOR_OK,
 		    "This library uses the same settings as cloudhsm-cli");
 	}
-	config_free(config);
+	config_free(model);
 }
 
 static void skip_all(struct doctor *doctor, bool with_cli, const char *reason)

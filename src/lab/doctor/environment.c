@@ -142,15 +142,23 @@ void doctor_check_server(struct doctor *doctor)
 		doctor_install(doctor, "libmicrohttpd12", "libmicrohttpd");
 }
 
-/* Most containers have no namespaces, and both commands still work there, so this isn't a warning.
+/* Most containers have no namespaces, and their users can't change that, so this isn't a warning.
  */
 void doctor_check_isolation(struct doctor *doctor)
 {
 	const int denial = network_probe();
+	char path[PATH_MAX];
 
 	if (denial == 0)
 		doctor_report(doctor, "isolation", DOCTOR_OK,
 		    "'localhsm run' and 'localhsm drill' can block network access");
+	else if (network_find_aws_file(path))
+		doctor_report(doctor, "isolation", DOCTOR_SKIPPED,
+		    "'localhsm run' and 'localhsm drill' refuse to start without --network, "
+		    "because "
+		    "this system doesn't allow network namespaces (%s), and a command could reach "
+		    "your AWS account by using %s. " NETWORK_REMEDY,
+		    strerror(denial), path);
 	else
 		doctor_report(doctor, "isolation", DOCTOR_SKIPPED,
 		    "'localhsm run' and 'localhsm drill' can't block network access, "

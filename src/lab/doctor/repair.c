@@ -180,10 +180,7 @@ void doctor_repair_unknown_cluster(struct doctor *doctor, const struct doctor_en
 			remove_entry(doctor, entry);
 		doctor_localhsm(doctor, "up");
 	} else if (entry->config) {
-		/*
-		 * Move the library's configuration file aside. The library then falls back to the
-		 * cloudhsm-cli configuration.
-		 */
+		/* Without its file, the library can use the configuration of 'localhsm up'. */
 		doctor_rename_broken(doctor, config_path(entry->config));
 	}
 	doctor_target_done(&target);

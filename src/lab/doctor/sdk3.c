@@ -157,6 +157,46 @@ static void check_file(struct doctor *doctor, const char *path, bool is_client)
 	config_free(config);
 }
 
+/* Adds steps that configure Client SDK 3 like 'entry', if that is a working hsm1.medium entry. */
+static bool repair_like(struct doctor *doctor, const struct doctor_entry *entry)
+{
+	struct doctor_target target;
+	bool is_usable;
+
+	doctor_target_find(doctor, entry, &target);
+	is_usable = target.estate && target.view.type == HSM_TYPE_HSM1_MEDIUM &&
+		    doctor_target_is_trusted(entry, &target);
+	if (is_usable) {
+		char *ca_file = doctor_target_ca_file(doctor, &target);
+
+		/* The configure tool has no option for the CA file, but finds it under this name.
+		 */
+		if (!ca_file)
+			doctor_step(doctor, "cp", "--", config_ca_file(entry->config, entry->index),
+			    pool_format(&doctor->pool, "%s/" CONFIG_CA_FILE_OF,
+				doctor->host->home.client, target.view.cluster_id));
+		doctor_program(doctor, "configure");
+		doctor_words(doctor, "-a", address_of(&target.view));
+		free(ca_file);
+	}
+	doctor_target_done(&target);
+	return is_usable;
+}
+
+/* Most hosts don't use Client SDK 3, so missing files aren't a warning. */
+static void report_unconfigured(struct doctor *doctor)
+{
+	struct config *model = doctor_load_model(doctor);
+	const size_t count = model && !config_is_shared(model) ? config_cluster_count(model) : 0;
+
+	doctor_report(doctor, CHECK, DOCTOR_SKIPPED, "Client SDK 3 is not configured");
+	for (size_t i = 0; i < count; i++) {
+		if (repair_like(doctor, &(struct doctor_entry){NULL, model, i}))
+			break;
+	}
+	config_free(model);
+}
+
 void doctor_check_sdk3(struct doctor *doctor)
 {
 	static const char *const files[] = {CONFIG_SDK3_CLIENT, CONFIG_SDK3_SERVERS};
@@ -178,5 +218,5 @@ void doctor_check_sdk3(struct doctor *doctor)
 			check_file(doctor, path, i == 0);
 	}
 	if (doctor->n_findings == before)
-		doctor_report(doctor, CHECK, DOCTOR_SKIPPED, "Client SDK 3 is not configured");
+		report_unconfigured(doctor);
 }

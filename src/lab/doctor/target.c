@@ -35,23 +35,32 @@ void doctor_target_find(
 	target_describe(doctor, id, target);
 }
 
-/* Returns true if the entry's CA file contains the CA certificate of the cluster. */
-static bool trusts(const struct doctor_entry *entry, struct estate *estate, const char *cluster_id)
+bool doctor_ca_file_contains(const struct doctor_entry *entry, const char *certificate)
 {
-	struct bytes file = BYTES_INIT, anchor = BYTES_INIT;
+	struct bytes file = BYTES_INIT;
 	struct error ignored = ERROR_INIT;
 	/*
 	 * The certificate's last character isn't compared, because files can lack the final
 	 * newline.
 	 */
-	const bool found = entry->config &&
-			   file_read_regular(config_ca_file(entry->config, entry->index),
-			       CONFIG_CA_FILE_MAX, &file, &ignored) == 0 &&
-			   estate_trust_anchor(estate, cluster_id, &anchor, &ignored) == 0 &&
-			   anchor.len > 0 &&
-			   memmem(bytes_text(&file), file.len, anchor.data, anchor.len - 1);
+	const bool found =
+	    entry->config && certificate && certificate[0] != '\0' &&
+	    file_read_regular(config_ca_file(entry->config, entry->index), CONFIG_CA_FILE_MAX,
+		&file, &ignored) == 0 &&
+	    memmem(bytes_text(&file), file.len, certificate, strlen(certificate) - 1);
 
 	bytes_done(&file);
+	return found;
+}
+
+/* Returns true if the entry's CA file contains the CA certificate of the cluster. */
+static bool trusts(const struct doctor_entry *entry, struct estate *estate, const char *cluster_id)
+{
+	struct bytes anchor = BYTES_INIT;
+	struct error ignored = ERROR_INIT;
+	const bool found = estate_trust_anchor(estate, cluster_id, &anchor, &ignored) == 0 &&
+			   doctor_ca_file_contains(entry, bytes_text(&anchor));
+
 	bytes_done(&anchor);
 	return found;
 }

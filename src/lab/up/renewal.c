@@ -159,6 +159,21 @@ void renewal_add_cluster(const struct lab *lab, struct renewal *renewal, const c
 	}
 }
 
+bool renewal_add_unconfigured(const struct lab *lab, struct renewal *renewal)
+{
+	unsigned unconfigured = 0;
+
+	for (size_t i = 0; i < LAB_TOOLS; i++) {
+		struct config *config = lab_tool_load(lab, &lab_tools[i]);
+
+		if (config ? config_is_template(config) : is_sdk3_template(lab, &lab_tools[i]))
+			unconfigured |= 1U << i;
+		config_free(config);
+	}
+	renewal->stale |= unconfigured;
+	return unconfigured != 0;
+}
+
 /*
  * The following functions update the configuration files of the client libraries and Client SDK 3
  * tools. They copy the new clusters from the cloudhsm-cli configuration.

@@ -135,7 +135,8 @@ class DoctorTest(LabTest):
         broken = any(check["result"] == "broken" for check in checks)
         self.assertEqual((result.status, result.data["healthy"]), (int(broken), not broken))
         for check in checks:
-            self.assertEqual("command" in check, check["result"] in ("warning", "broken"), check)
+            if check["result"] != "skipped":
+                self.assertEqual("command" in check, check["result"] != "ok", check)
         return checks
 
     def findings(self, result="broken"):
@@ -297,8 +298,7 @@ class DoctorTest(LabTest):
         self.repair("cli", "doesn't exist")
         entry = self.type('jq ".clusters[0].cluster" "$CFG"').answer
         self.assertEqual((other, self.estate.path("own.crt")), (entry["cluster_id"], entry["hsm_ca_file"]))
-        self.type("localhsm set strict on")
-        self.repair("pkcs11", "strict mode", "warning")
+        self.repair("pkcs11", "its own configuration file", "skipped")
         self.type(f'{LIBRARY.format("pkcs11")} --cluster-id {other}')
 
     def test_user_chooses_a_cluster_that_cannot_be_inferred(self):
@@ -334,31 +334,47 @@ class DoctorTest(LabTest):
         self.repair("sdk3", "no HSM has that address")
         self.assertEqual(before, self.type('cat "$SDK3"').answer)
 
-    def test_strict_mode_warns_about_an_unconfigured_library(self):
-        self.start()
-        self.type('rm "$CFG"; configure-cli --cluster-id "$ID"; localhsm set strict on')
-        self.repair("pkcs11", "strict mode", "warning")
+    def test_each_library_gets_a_whole_command_without_a_warning(self):
+        self.start("mtls")
+        self.type(f'{ENFORCE}; delete_hsm "$HSM2"; cp "$CA" own.crt; export LOCALHSM_CLIENT=$PWD/application;'
+                  'configure-cli --cluster-id "$ID" --hsm-ca-cert own.crt --disable-key-availability-check'
+                  " --client-cert-hsm-tls-file ssl-client.pem --client-key-hsm-tls-file ssl-client.key")
+        libraries = {"pkcs11", "jce", "dyn", "openssl-provider"}
+        self.assertLessEqual(libraries, {each["check"] for each in self.findings("skipped")})
+        self.type("configure-dyn --log-level warn")
+        self.repair("dyn", "placeholder values")
+        for library in libraries - {"dyn"}:
+            self.repair(library, "its own configuration file", "skipped")
+        self.assertLessEqual(libraries, {each["check"] for each in self.findings("ok")})
 
-    def test_doctor_says_if_each_jvm_gets_its_own_estate(self):
-        def message():
-            finding, = (check for check in self.findings("ok") if check["check"] == "jce")
-            return finding["message"]
-
-        self.start()
-        self.assertIn("same settings as cloudhsm-cli", message())
-        self.type('mkdir state; ln -s "$LOCALHSM_HOME" state/localhsm; export XDG_STATE_HOME=$PWD/state;'
-                  "unset LOCALHSM_HOME")
-        self.assertIn("each JVM gets its own temporary estate", message())
-        self.type(re.search(r"'(configure-jce [^']*)'", message())[1].replace("ID", self.env["ID"]))
-        self.assertIn("Connected to 2 of 2 HSMs", message())
+    def test_sdk3_gets_a_whole_command(self):
+        self.start("hsm1")
+        self.type('cp "$CA" own.crt; export LOCALHSM_CLIENT=$PWD/application;'
+                  'configure-cli --cluster-id "$ID" --hsm-ca-cert own.crt')
+        self.assertNotEqual(self.type(KMU, check=False).status, 0)
+        self.repair("sdk3", "not configured", "skipped")
+        self.type(KMU)
 
     def test_the_cluster_certificate_is_not_a_ca(self):
-        for strict, result in ("off", "warning"), ("on", "broken"):
-            self.start()
-            self.type("localhsm cloudhsmv2 describe-clusters --query 'Clusters[0].Certificates.ClusterCertificate' "
-                      f"--output text >own.crt; configure-cli --hsm-ca-cert own.crt; localhsm set strict {strict}")
-            self.repair("cli", f"the certificate of cluster {self.env['ID']}, not a CA", result)
-            self.type(f"localhsm set strict on; {KEY}")
+        self.start()
+        self.type("localhsm cloudhsmv2 describe-clusters --query 'Clusters[0].Certificates.ClusterCertificate' "
+                  "--output text >own.crt; configure-cli --hsm-ca-cert own.crt")
+        self.assertIn("cluster's own certificate", self.type(f"LOCALHSM_ERROR_DETAIL=1 {LIST}", check=False).stderr)
+        self.repair("cli", f"the certificate of cluster {self.env['ID']}, not a CA")
+        self.type(KEY)
+
+    def test_a_full_disk_is_reported_while_an_application_keeps_the_estate_open(self):
+        if not namespaces.WITH_MOUNTS.get("root"):
+            self.skipTest("user namespaces cannot be created here")
+        self.start()
+        script = f"""mkdir disk && mount -t tmpfs -o size=8m none disk && cp -a "$LOCALHSM_HOME" disk/estate
+            export LOCALHSM_HOME=$PWD/disk/estate
+            coproc cloudhsm-cli interactive
+            echo 'user list' >&"${{COPROC[1]}}" && grep -q error_code <&"${{COPROC[0]}}"
+            cat /dev/zero >disk/fill || localhsm doctor --output text || rm disk/fill
+            localhsm doctor >/dev/null && {KEY}"""
+        done = self.estate.run(*namespaces.WITH_MOUNTS["root"], "bash", "-ec", script, check=True)
+        self.assertRegex(done.stdout, r"(?m)^broken +estate .*[Nn]o space")
 
     def test_expiring_client_certificate_of_a_library_is_reported(self):
         self.start("mtls")
@@ -385,6 +401,9 @@ class DoctorTest(LabTest):
         self.start()
         done = self.estate.run(*namespaces.REFUSING, "localhsm", "doctor", "--output", "text", env=self.env)
         self.assertRegex(done.stdout, r"(?s)skipped +isolation .*apparmor_restrict_unprivileged_userns=0")
+        self.type("mkdir .aws; touch .aws/credentials; export HOME=$PWD")
+        done = self.estate.run(*namespaces.REFUSING, "localhsm", "doctor", "--output", "text", env=self.env)
+        self.assertRegex(done.stdout, r"skipped +isolation .*refuse to start without --network")
 
     def test_an_outdated_jar_in_the_maven_cache_is_replaced(self):
         self.start()
@@ -474,10 +493,10 @@ class DoctorTest(LabTest):
         with lab.LiveSession(self.estate) as session:
             session.must(lab.LOGIN_ALICE)
             session.must("key generate-symmetric aes --key-length-bytes 16 --label kept")
-            for name, result in (("shm", "warning"), ("wal", "broken")):
+            for name in "shm", "wal":
                 os.remove(f"{self.estate.database()}-{name}")
-                finding, = [each for each in self.findings(result) if each["check"] == "estate"]
-                self.assertIn(f"process {session.process.pid} ", finding["message"])
+            finding, = [each for each in self.findings() if each["check"] == "estate"]
+            self.assertIn(f"process {session.process.pid} ", finding["message"])
             session.end()
         self.assertEqual(self.findings(), [])
         self.assertEqual(self.estate.ask("key", "list", as_user=lab.ALICE)["total_key_count"], 1)

@@ -78,8 +78,12 @@ class JoinTest(LabTest):
         self.assertIn('"disable_key_availability_check": true', self.config.read_text())
         self.assertEqual((self.host / "etc/customerCA.crt").read_text(), "mine")
 
-    def test_working_configuration_is_unchanged(self):
+    def test_configuration_for_cloudhsm_cli_is_extended_to_the_libraries(self):
         self.there("configure-cli", "-a", "10.0.1.4", "--hsm-ca-cert", f"{self.estate.client}/etc/customerCA.crt")
+        self.there("configure-jce", "--log-level", "warn")
+        self.assertTrue(self.join().data["changed"])
+        results = {check["check"]: check["result"] for check in self.there("localhsm", "doctor").data["checks"]}
+        self.assertEqual([results[name] for name in ("cli", "pkcs11", "jce", "dyn")], ["ok"] * 4)
         before = self.files()
         self.assertFalse(self.join().data["changed"])
         self.assertEqual(self.files(), before)

@@ -244,7 +244,7 @@ class Controlled extends Program {
     private void leniencies(LocalHsm estate) throws Exception {
         SecretKeySpec clear = new SecretKeySpec(random(16), "AES");
         byte[] code = mac(hsm(), "AESCMAC", clear, DATA);
-        useOneHsm(estate, false);
+        refused(InternalException.class, "at least 2 HSMs", () -> useOneHsm(estate, false));
         same(null, hsm().getService("KeyAgreement", "ECDH"));
         var p521 = (ECPublicKey) generatePair("EC", map("EC_PARAMS", EcParams.EC_CURVE_SECP521), map()).getPublic();
         same(521, p521.getParams().getOrder().bitLength());
@@ -256,8 +256,8 @@ class Controlled extends Program {
             action.run();
         }
         String log = logOf(estate);
-        for (String text : List.of("stored in Java memory", "allows a second call", "sets KEY_AVAILABILITY_CHECK",
-                "contain key material", "-Dlocalhsm.jce.ecdh-without-kdf=true")) {
+        for (String text : List.of("stored in Java memory", "allows a second call", "contain key material",
+                "-Dlocalhsm.jce.ecdh-without-kdf=true")) {
             check(log.contains(text), text);
         }
 
@@ -270,7 +270,6 @@ class Controlled extends Program {
         refused(InvalidKeyException.class, "translateKey", () -> mac(hsm(), "AESCMAC", clear, DATA));
         same(code, mac(hsm(), "AESCMAC", SecretKeyFactory.getInstance("AES", hsm()).translateKey(clear), DATA));
         refused(ProviderInitializationException.class, "already initialized", CloudHsmProvider::new);
-        refused(InternalException.class, "at least 2 HSMs", () -> useOneHsm(estate, false));
         useOneHsm(estate, true);
         estate.strict(false).reset();
     }

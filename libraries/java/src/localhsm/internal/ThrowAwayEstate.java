@@ -67,9 +67,7 @@ public final class ThrowAwayEstate extends Estate {
     }
 
     private String notice() {
-        return "localhsm is using a temporary estate in " + directory
-                + ". Its keys are deleted when this JVM exits. To keep the keys, set LOCALHSM_HOME or the system"
-                + " property " + PROPERTY + " to a directory";
+        return "localhsm is using a temporary estate in " + directory + ". Its keys are deleted when this JVM exits";
     }
 
     private void create() {

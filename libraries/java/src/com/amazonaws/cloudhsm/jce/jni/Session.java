@@ -209,12 +209,6 @@ public final class Session {
         }
     }
 
-    /** @deprecated Use {@link #login(String, char[])}. This method remains for compatibility with earlier releases. */
-    @Deprecated
-    public void loginImplicitly(String username, char[] given) throws LoginException {
-        login(username, given);
-    }
-
     /** Logs in again with the saved credentials. Returns true if a user is logged in afterward. */
     private synchronized boolean restoreLogin() {
         try {

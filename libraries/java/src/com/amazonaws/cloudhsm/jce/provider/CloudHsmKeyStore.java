@@ -119,29 +119,19 @@ public class CloudHsmKeyStore extends KeyStoreSpi {
         return keys.isEmpty() ? null : keys.get(0);
     }
 
-    /**
-     * Returns the key that has this label, or null. Throws UnrecoverableKeyException if several keys have the label.
-     * The exception isn't declared, because adding it to our released public methods would break source compatibility.
-     * Applications can still catch it, because KeyStore declares it.
-     */
-    @SuppressWarnings("unchecked")
-    private <E extends Exception> Key onlyKeyWithLabel(String alias) throws E {
+    /** Returns the key that has this label, or null. Throws UnrecoverableKeyException if several keys have it. */
+    @Override
+    public Key engineGetKey(String alias, char[] unused) throws UnrecoverableKeyException {
         try {
             return only(keysWithLabel(alias), "alias " + alias);
         } catch (InternalException e) {
             throw Refusal.forLookup(e);
-        } catch (UnrecoverableKeyException e) {
-            throw (E) e;
         }
     }
 
     @Override
-    public Key engineGetKey(String alias, char[] unused) {
-        return this.<RuntimeException>onlyKeyWithLabel(alias);
-    }
-
-    @Override
-    public KeyStore.Entry engineGetEntry(String alias, KeyStore.ProtectionParameter unused) throws KeyStoreException {
+    public KeyStore.Entry engineGetEntry(String alias, KeyStore.ProtectionParameter unused)
+            throws KeyStoreException, UnrecoverableKeyException {
         if (engineIsCertificateEntry(alias)) {
             return new KeyStore.TrustedCertificateEntry(engineGetCertificate(alias));
         }
