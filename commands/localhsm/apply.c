@@ -220,9 +220,9 @@ const struct command command_apply = {
 	"made. If you interrupt the command, it stops after the current step. Run the command "
 	"again to finish.\n\n"
 	"## The input file\n\n"
-	"The file must be encoded in UTF-8 or UTF-16, and can be up to 1 MiB in size. You can "
-	"specify a named pipe instead of a regular file. If FILE is -, the command reads standard "
-	"input, which must not be a terminal.",
+	"The file must be encoded in UTF-8, or in UTF-16 with a byte order mark, and can be up to "
+	"1 MiB in size. You can specify a named pipe instead of a regular file. If FILE is -, the "
+	"command reads standard input, which must not be a terminal.",
     OPTIONS(options),
     EXAMPLES({{"Create everything in estate.json that doesn't exist yet", "apply estate.json"}}),
     .reply = &lab_report_reply,

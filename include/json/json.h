@@ -18,8 +18,8 @@ struct bytes;
 struct json;
 
 /*
- * Parses a JSON document (RFC 8259) in UTF-8, UTF-16, or UTF-32. Trailing text, invalid characters,
- * duplicate member names, and more than 32 levels of nesting are rejected.
+ * Parses a JSON document (RFC 8259) in an encoding that base/encoding.h accepts. Trailing text,
+ * invalid characters, duplicate member names, and more than 32 levels of nesting are rejected.
  *
  * On failure, returns NULL and writes a reason such as "line 3, column 14: a comma is missing
  * here".

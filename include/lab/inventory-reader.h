@@ -343,7 +343,8 @@ struct saved_file {
 	 */
 	const char *path;
 	struct bytes data;
-	int64_t modified; /* Modification time in microseconds since 1970, or 0 if unknown. */
+	int64_t modified;      /* Modification time in microseconds since 1970, or 0 if unknown. */
+	const char *full_path; /* The path that the file was opened with, or NULL. */
 };
 /*
  * Loads every file under 'directory' into memory, and adds a note to 'saved' for each skipped

@@ -1,89 +1,17 @@
-/* Detects UTF-16 and UTF-32 input, and converts it to UTF-8. */
+/* Turns the contents of a file into UTF-8 text. */
 #include "base/encoding.h"
 
+#include "base/error.h"
 #include "base/utf8.h"
 
-#include <stdbool.h>
+#include <errno.h>
+#include <iconv.h>
 #include <stdint.h>
 #include <string.h>
 
-#define BYTE_ORDER_MARK 0xfeffU
-/*
- * Invalid UTF-16 or UTF-32 input is converted to this code point, which is also invalid in UTF-8. A
- * later UTF-8 check then finds the error at the right position in the text.
- */
-#define LONE_SURROGATE 0xd800U
-
-/* A cursor over UTF-16 or UTF-32 code units. */
-struct units {
-	const unsigned char *at;
-	size_t remaining; /* number of bytes left to read */
-	size_t size;      /* size of a code unit: 2 or 4 bytes */
-	bool is_little_endian;
-};
-
-static uint32_t peek_unit(const struct units *units)
-{
-	uint32_t unit = 0;
-
-	for (size_t i = 0; i < units->size; i++)
-		unit = unit << 8 | units->at[units->is_little_endian ? units->size - 1 - i : i];
-	return unit;
-}
-
-static uint32_t read_unit(struct units *units)
-{
-	uint32_t unit = peek_unit(units);
-
-	units->at += units->size;
-	units->remaining -= units->size;
-	return unit;
-}
-
-/*
- * Returns true and initializes 'units' if the data is UTF-16 or UTF-32. The encoding is recognized
- * by a byte-order mark, or by the zero bytes in an initial ASCII character. UTF-32 is tried first,
- * because its little-endian byte-order mark starts with that of UTF-16.
- */
-static bool detect_encoding(const unsigned char *data, size_t len, struct units *units)
-{
-	for (size_t size = 4; size >= 2; size -= 2) {
-		for (int little = 0; little <= 1 && len >= size; little++) {
-			uint32_t first;
-
-			*units = (struct units){data, len, size, little == 1};
-			first = peek_unit(units);
-			if (first == BYTE_ORDER_MARK || (first > 0 && first < 0x80))
-				return true;
-		}
-	}
-	return false;
-}
-
-/* Returns the next code point, or LONE_SURROGATE if the input is invalid. */
-static uint32_t read_character(struct units *units)
-{
-	uint32_t c;
-
-	if (units->remaining < units->size) {
-		units->remaining = 0;
-		return LONE_SURROGATE;
-	}
-	c = read_unit(units);
-	if (c < 0xd800 || (c > 0xdfff && c < 0x110000))
-		return c;
-	if (units->size == 4 || c > 0xdbff || units->remaining < 2 ||
-	    (peek_unit(units) & 0xfc00U) != 0xdc00U)
-		return LONE_SURROGATE;
-	return 0x10000 + ((c - 0xd800) << 10) + (read_unit(units) - 0xdc00);
-}
-
-static int append_utf8(struct secret *out, uint32_t c)
-{
-	char character[UTF8_LENGTH_MAX];
-
-	return secret_append(out, character, utf8_write(c, character));
-}
+#define UTF16_BOM_LENGTH 2
+/* U+D800 is invalid in UTF-8, so readers report an error where the conversion stopped. */
+#define LONE_SURROGATE "\xed\xa0\x80"
 
 size_t utf8_bom_length(const void *data, size_t len)
 {
@@ -92,27 +20,76 @@ size_t utf8_bom_length(const void *data, size_t len)
 	return len >= bom_len && memcmp(data, UTF8_BOM, bom_len) == 0 ? bom_len : 0;
 }
 
+static bool has_utf16_bom(const void *data, size_t len)
+{
+	return len >= UTF16_BOM_LENGTH && (memcmp(data, "\xff\xfe", UTF16_BOM_LENGTH) == 0 ||
+					      memcmp(data, "\xfe\xff", UTF16_BOM_LENGTH) == 0);
+}
+
+/* Converts UTF-16 that begins with a byte order mark. */
+static int convert(const void *data, size_t len, struct secret *out)
+{
+	size_t room = len / 2 * 3; /* Two bytes of UTF-16 need at most three bytes of UTF-8. */
+	char *from = (char *)(uintptr_t)data, *to; /* NOLINT(performance-no-int-to-ptr) */
+	iconv_t converter;
+	int rc = secret_resize(out, room);
+
+	if (rc != 0)
+		return rc;
+	to = (char *)out->data;
+	converter = iconv_open("UTF-8", "UTF-16");
+	if ((intptr_t)converter != -1) {
+		(void)iconv(converter, &from, &len, &to, &room);
+		(void)iconv_close(converter);
+	} else if (errno == ENOMEM) {
+		return ERR_MEMORY;
+	}
+	rc = secret_resize(out, out->len - room);
+	return rc == 0 && len > 0 ? secret_append(out, LONE_SURROGATE, strlen(LONE_SURROGATE)) : rc;
+}
+
 int decoded_open(struct decoded *text, const void *data, size_t len)
 {
 	const size_t bom_len = utf8_bom_length(data, len);
-	struct units units;
-	int rc = 0;
+	int rc;
 
-	*text = (struct decoded){.start = len > 0 ? data : "", .len = len, .copy = SECRET_INIT};
-	if (bom_len > 0) {
-		text->start += bom_len;
-		text->len -= bom_len;
+	*text = (struct decoded){
+	    len > 0 ? (const char *)data + bom_len : "", len - bom_len, SECRET_INIT};
+	/* iconv_open() loads a module, also inside applications, so call it only when necessary. */
+	if (!has_utf16_bom(data, len))
 		return 0;
-	}
-	if (len == 0 || !detect_encoding(data, len, &units))
-		return 0;
-	if (peek_unit(&units) == BYTE_ORDER_MARK)
-		(void)read_unit(&units);
-	while (rc == 0 && units.remaining > 0)
-		rc = append_utf8(&text->copy, read_character(&units));
+	rc = convert(data, len, &text->copy);
 	text->start = secret_text(&text->copy);
 	text->len = text->copy.len;
 	return rc;
+}
+
+size_t decoded_find_bad_line(const struct decoded *text)
+{
+	size_t line = 1;
+
+	for (size_t at = 0, size; at < text->len; at += size) {
+		const unsigned char byte = (unsigned char)text->start[at];
+
+		size = byte < 0x80 ? 1 : utf8_length(text->start + at, text->len - at);
+		if (byte == '\0' || size == 0)
+			return line;
+		line += byte == '\n';
+	}
+	return 0;
+}
+
+int decoded_open_file(
+    struct decoded *text, const char *path, const void *data, size_t len, struct error *err)
+{
+	size_t line;
+
+	if (decoded_open(text, data, len) != 0)
+		return error_raise(err, ERR_MEMORY);
+	line = decoded_find_bad_line(text);
+	return line == 0
+		   ? 0
+		   : error_raisef(err, ERR_LAB, "%s, line %zu: The line " NOT_UTF8, path, line);
 }
 
 void decoded_done(struct decoded *text)

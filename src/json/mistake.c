@@ -255,6 +255,8 @@ static void find_cause(struct json_mistake *mistake, char cause[CAUSE_MAX])
 		describe_byte(at, left, cause);
 		return;
 	}
+	if (!what && *at == '\0')
+		what = "there is a NUL byte here. Save the file as UTF-8";
 	if (!what && utf8_is_control(at, 1)) {
 		(void)snprintf(cause, CAUSE_MAX,
 		    "there is a control character (0x%02x) here. Remove it", (unsigned)*at);

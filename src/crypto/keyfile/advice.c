@@ -19,50 +19,13 @@
  */
 #define MESSAGE_BUDGET (ERROR_TEXT_MAX - 120)
 
-/*
- * ssh-keygen can't convert Ed25519 keys, so these commands build the DER from a fixed
- * SubjectPublicKeyInfo header and the key's last 32 bytes. Commands in this file avoid backslashes
- * and double quotes, which would be escaped in JSON output.
- */
-#define ED25519_HEAD "{ echo MCowBQYDK2VwAyEA | base64 -d; "
-#define ED25519_TAIL " | base64 -d | tail -c 32; } | openssl pkey -pubin -inform DER"
-
-/*
- * These macros build shell commands that convert a JSON Web Key to DER. The commands print a fixed
- * DER header, followed by the key's decoded numbers. For RSA keys, they also append the exponent
- * 65537.
- */
-#define JWK_HEAD(head) "{ echo " head " | base64 -d; "
-#define JWK_NUMBER(name, padding)                                                                  \
-	"jq -r ." name " {file} | tr _- /+ | sed s/$/" padding "/ | base64 -d; "
-#define JWK_TAIL "} | openssl pkey -pubin -inform DER"
-#define JWK_RSA(head, padding)                                                                     \
-	JWK_HEAD(head) JWK_NUMBER("n", padding) "echo AgMBAAE= | base64 -d; " JWK_TAIL
-#define JWK_EC(head, padding)                                                                      \
-	JWK_HEAD(head) JWK_NUMBER("x", padding) JWK_NUMBER("y", padding) JWK_TAIL
-#define WEB_KEY "a JSON Web Key"
-
-/*
- * This command decodes every base64-encoded PEM block in the file, such as a certificate and its
- * key.
- */
-#define EXTRACT_EMBEDDED_PEM "grep -o 'LS0tLS1CRUdJTi[[:alnum:]+/=]*' {file} | base64 -d"
-
-/*
- * This command creates a private copy of a text file, without the byte order mark, the carriage
- * returns, and the NUL bytes of UTF-16.
- */
-#define COPY_SUFFIX ".ascii"
-#define CREATE_COPY                                                                                \
-	"install -m 600 {file} {file}" COPY_SUFFIX                                                 \
-	" && LC_ALL=C sed -i 's/[^[:print:][:blank:]]//g' {file}" COPY_SUFFIX " && "
-
 #define CONVERT_SSH "ssh-keygen -e -m PKCS8 -f "
 
 /*
  * Describes each type of item that a key file can contain. A row has the item's singular and plural
  * names, and the shell commands that convert the item to each format in enum wanted. A NULL command
- * means that the conversion is impossible.
+ * means that no standard tool converts the item. The commands avoid backslashes and double quotes,
+ * which would be escaped in JSON output.
  *
  * In the commands, "{der}" and "{in}" expand to OpenSSL's input options. "{file}" expands to the
  * input file's path, and "{new}" expands to the output file's path.
@@ -97,15 +60,14 @@ static const struct {
 	    "openssl pkcs12 -legacy -in {file} -nokeys",
 	    "openssl pkcs12 -legacy -in {file} -nocerts -nodes -out {new}"}},
     [PIECE_SSH_PUBLIC] = {"an OpenSSH public key", NULL, {CONVERT_SSH "{file}", NULL, NULL}},
-    [PIECE_SSH_ED25519] = {"an OpenSSH public key", NULL,
-	{ED25519_HEAD "cut -d' ' -f2 {file}" ED25519_TAIL, NULL, NULL}},
+    [PIECE_SSH_ED25519] = {"an OpenSSH Ed25519 public key", NULL, {NULL}},
     [PIECE_SSH2_PUBLIC] = {"a public key in the SSH2 format of RFC 4716", NULL,
 	{"ssh-keygen -i -m RFC4716 -f {file} | " CONVERT_SSH "/dev/stdin", NULL, NULL}},
     [PIECE_SSH_PRIVATE] = {"an OpenSSH private key", "OpenSSH private keys",
 	{CONVERT_SSH "{file}", NULL,
 	    "install -m 600 {file} {new} && ssh-keygen -p -N '' -m PEM -f {new}"}},
-    [PIECE_SSH_PRIVATE_ED25519] = {"an OpenSSH private key", "OpenSSH private keys",
-	{ED25519_HEAD "ssh-keygen -y -f {file} | cut -d' ' -f2" ED25519_TAIL, NULL, NULL}},
+    [PIECE_SSH_PRIVATE_ED25519] = {"an OpenSSH Ed25519 private key", "OpenSSH private keys",
+	{NULL}},
     [PIECE_PUTTY] = {"a PuTTY key", NULL,
 	{"puttygen {file} -O public-openssh | " CONVERT_SSH "/dev/stdin", NULL,
 	    "puttygen {file} -O private-openssh -o {new}"}},
@@ -117,17 +79,7 @@ static const struct {
 	    "keytool -list -rfc -keystore {file}",
 	    "keytool -importkeystore -srckeystore {file} -destkeystore {new}.p12 -deststoretype "
 	    "PKCS12 && openssl pkcs12 -in {new}.p12 -nocerts -nodes -out {new}"}},
-    [PIECE_JWK] = {WEB_KEY, NULL, {NULL}},
-    [PIECE_JWK_RSA_2048] = {WEB_KEY, NULL,
-	{JWK_RSA("MIIBIjANBgkqhkiG9w0BAQEFAAOCAQ8AMIIBCgKCAQEA", "=="), NULL, NULL}},
-    [PIECE_JWK_RSA_3072] = {WEB_KEY, NULL,
-	{JWK_RSA("MIIBojANBgkqhkiG9w0BAQEFAAOCAY8AMIIBigKCAYEA", ""), NULL, NULL}},
-    [PIECE_JWK_RSA_4096] = {WEB_KEY, NULL,
-	{JWK_RSA("MIICIjANBgkqhkiG9w0BAQEFAAOCAg8AMIICCgKCAgEA", "="), NULL, NULL}},
-    [PIECE_JWK_P256] = {WEB_KEY, NULL,
-	{JWK_EC("MFkwEwYHKoZIzj0CAQYIKoZIzj0DAQcDQgAE", "="), NULL, NULL}},
-    [PIECE_JWK_P384] = {WEB_KEY, NULL,
-	{JWK_EC("MHYwEAYHKoZIzj0CAQYFK4EEACIDYgAE", ""), NULL, NULL}},
+    [PIECE_JWK] = {"a JSON Web Key", NULL, {NULL}},
     [PIECE_XML] = {"XML", NULL, {NULL}},
     [PIECE_HTML] = {"a web page", NULL, {NULL}},
     [PIECE_GZIP] = {"compressed with gzip", NULL,
@@ -136,8 +88,7 @@ static const struct {
 	{"unzip -p {file}", "unzip -p {file}", "unzip -p {file} > {new}"}},
     [PIECE_PEM_BASE64] = {"base64-encoded PEM", NULL,
 	{"base64 -di {file}", "base64 -di {file}", "base64 -di {file} > {new}"}},
-    [PIECE_EMBEDDED_PEM_BASE64] = {"text that contains base64-encoded PEM", NULL,
-	{EXTRACT_EMBEDDED_PEM, EXTRACT_EMBEDDED_PEM, EXTRACT_EMBEDDED_PEM " > {new}"}},
+    [PIECE_EMBEDDED_PEM_BASE64] = {"text that contains base64-encoded PEM", NULL, {NULL}},
     [PIECE_EMPTY] = {"empty", NULL, {NULL}},
 };
 
@@ -162,13 +113,12 @@ static void append_name(struct bytes *out, const char *path, const char *end)
 	bytes_done(&name);
 }
 
-/* The command reads the file whose name is 'path' followed by 'suffix'. */
-static void append_command(struct bytes *out, const char *command, enum wrapping wrapping,
-    const char *path, const char *suffix)
+static void append_command(
+    struct bytes *out, const char *command, enum wrapping wrapping, const char *path)
 {
 	if (wrapping == WRAPPING_BASE64) {
 		bytes_append_text(out, "base64 -di ");
-		append_name(out, path, suffix);
+		append_name(out, path, "");
 		bytes_append_text(out, " | ");
 	}
 	while (*command) {
@@ -182,11 +132,11 @@ static void append_command(struct bytes *out, const char *command, enum wrapping
 			 */
 			if (wrapping != WRAPPING_BASE64) {
 				bytes_append_text(out, " -in ");
-				append_name(out, path, suffix);
+				append_name(out, path, "");
 			}
 			command += 4;
 		} else if (strncmp(command, "{file}", 6) == 0) {
-			append_name(out, path, suffix);
+			append_name(out, path, "");
 			command += 6;
 		} else if (strncmp(command, "{new}", 5) == 0) {
 			append_name(out, path, ".pem");
@@ -234,20 +184,21 @@ static void append_next_step(struct bytes *out, enum wanted wanted, enum piece p
 		    out, ". Have a CA sign the request, and then use the resulting certificate");
 	else if (piece == PIECE_HTML)
 		bytes_append_text(out, ". Download the raw file instead");
-	else if (piece >= PIECE_PGP && piece != PIECE_EMPTY)
+	else if (piece == PIECE_SSH_ED25519 || piece == PIECE_SSH_PRIVATE_ED25519 ||
+		 (piece >= PIECE_PGP && piece != PIECE_EMPTY))
 		bytes_append_format(
 		    out, ". Ask the file's provider for %s in PEM", wants[wanted].name);
 }
 
 /* OpenSSL, jq, and 'base64 -di' accept a byte order mark and CR LF, but the SSH tools don't. */
-static bool needs_ascii_copy(enum piece piece, enum text_form form)
+static bool needs_conversion(enum piece piece, enum text_form form)
 {
 	return form == TEXT_WIDE ||
 	       (form == TEXT_WINDOWS && piece >= PIECE_SSH_PUBLIC && piece <= PIECE_PUTTY);
 }
 
 static void append_advice(struct bytes *out, enum wanted wanted, enum piece piece,
-    enum wrapping wrapping, bool needs_copy, size_t count, const char *path)
+    enum wrapping wrapping, enum text_form form, size_t count, const char *path)
 {
 	const char *command = pieces[piece].commands[wanted];
 
@@ -256,10 +207,9 @@ static void append_advice(struct bytes *out, enum wanted wanted, enum piece piec
 		append_next_step(out, wanted, piece);
 		return;
 	}
-	if (needs_copy)
+	if (needs_conversion(piece, form))
 		bytes_append_text(out,
-		    ". Because of the file's encoding or line endings, the following command "
-		    "first creates an ASCII copy, which you can delete afterward");
+		    ". First save the file as UTF-8, with LF line endings and no byte order mark");
 	if (wanted == WANTED_PRIVATE) {
 		bytes_append_format(out, ". To write the %s to ", wants[wanted].noun);
 		append_name(out, path, ".pem");
@@ -268,25 +218,22 @@ static void append_advice(struct bytes *out, enum wanted wanted, enum piece piec
 		    out, ". To print the %s%s", count > 1 ? "first " : "", wants[wanted].noun);
 	}
 	bytes_append_text(out, ", run: ");
-	if (needs_copy)
-		append_command(out, CREATE_COPY, WRAPPING_PEM, path, "");
-	append_command(out, command, wrapping, path, needs_copy ? COPY_SUFFIX : "");
+	append_command(out, command, wrapping, path);
 }
 
 void key_file_advice(enum wanted wanted, enum piece piece, enum wrapping wrapping,
     enum text_form form, size_t count, const char *path, char advice[ADVICE_MAX])
 {
-	const bool needs_copy = needs_ascii_copy(piece, form);
 	struct bytes out = BYTES_INIT;
 
-	append_advice(&out, wanted, piece, wrapping, needs_copy, count, path);
+	append_advice(&out, wanted, piece, wrapping, form, count, path);
 	/*
 	 * If the message is too long, shorten it by replacing the file's path with a placeholder.
 	 * Truncating the message could turn the suggested shell command into a harmful one.
 	 */
 	if (out.len >= ADVICE_MAX || out.len + strlen(path) > MESSAGE_BUDGET) {
 		bytes_clear(&out);
-		append_advice(&out, wanted, piece, wrapping, needs_copy, count, "");
+		append_advice(&out, wanted, piece, wrapping, form, count, "");
 	}
 	(void)snprintf(advice, ADVICE_MAX, "%s", bytes_text(&out));
 	bytes_done(&out);

@@ -13,7 +13,7 @@ enum wrapping { WRAPPING_PEM, WRAPPING_DER, WRAPPING_BASE64 };
 enum text_form {
 	TEXT_UNIX,
 	TEXT_WINDOWS, /* UTF-8 with a byte order mark or carriage returns */
-	TEXT_WIDE,    /* UTF-16 or UTF-32 */
+	TEXT_WIDE,    /* UTF-16 */
 };
 
 #define ADVICE_MAX 900

@@ -106,7 +106,19 @@ static bool add_bare_base64(struct key_file *file, const struct secret *text)
 	return piece != PIECE_UNKNOWN;
 }
 
-static void read_text(struct key_file *file, const void *data, size_t len, struct secret *text)
+static void refuse_unknown_format(struct key_file *file, const struct decoded *decoded)
+{
+	const size_t bad_line = decoded_find_bad_line(decoded);
+
+	if (bad_line > 0)
+		(void)snprintf(file->reason, sizeof(file->reason),
+		    "the file is not in PEM format, and line %zu " NOT_UTF8, bad_line);
+	else
+		refuse(file, "the file is not in PEM format");
+}
+
+static void read_text(struct key_file *file, const void *data, size_t len,
+    const struct decoded *decoded, struct secret *text)
 {
 	const char *at = secret_text(text);
 	struct pem_block block;
@@ -128,26 +140,23 @@ static void read_text(struct key_file *file, const void *data, size_t len, struc
 		refuse(file, "the file's BEGIN and END lines are malformed. They must have five "
 			     "dashes on each side, as in -----BEGIN PUBLIC KEY-----");
 	} else {
-		refuse(file, "the file is not in PEM format");
+		refuse_unknown_format(file, decoded);
 	}
 }
 
-static enum text_form find_text_form(const void *data, size_t len)
+static enum text_form find_text_form(const void *data, size_t len, const struct decoded *decoded)
 {
-	enum text_form form = TEXT_UNIX;
-	struct decoded text;
-
-	if (decoded_open(&text, data, len) == 0 && text.copy.len > 0)
-		form = TEXT_WIDE;
-	else if (utf8_bom_length(data, len) > 0 || memchr(text.start, '\r', text.len))
-		form = TEXT_WINDOWS;
-	decoded_done(&text);
-	return form;
+	if (decoded->copy.len > 0)
+		return TEXT_WIDE;
+	return utf8_bom_length(data, len) > 0 || memchr(decoded->start, '\r', decoded->len)
+		   ? TEXT_WINDOWS
+		   : TEXT_UNIX;
 }
 
 void key_file_read(struct key_file *file, const char *path, const void *data, size_t len)
 {
 	struct secret text = SECRET_INIT, der = SECRET_INIT;
+	struct decoded decoded = {.copy = SECRET_INIT};
 	enum piece piece;
 
 	*file = (struct key_file){.path = path, .wrapping = WRAPPING_PEM};
@@ -164,13 +173,14 @@ void key_file_read(struct key_file *file, const char *path, const void *data, si
 	} else if (len > 0 && piece_is_truncated_der(data, len)) {
 		refuse(file, "the file is in DER format instead of PEM, and is truncated. Copy the "
 			     "file again");
-	} else if (key_text_read(data, len, &text) != 0) {
+	} else if (decoded_open(&decoded, data, len) != 0 || key_text_read(&decoded, &text) != 0) {
 		refuse(file, "there isn't enough memory to read the file");
 	} else {
 		file->is_plain = key_text_is_plain(data, len, false);
-		file->form = find_text_form(data, len);
-		read_text(file, data, len, &text);
+		file->form = find_text_form(data, len, &decoded);
+		read_text(file, data, len, &decoded, &text);
 	}
+	decoded_done(&decoded);
 	secret_done(&der);
 	secret_done(&text);
 }

@@ -245,43 +245,11 @@ static bool is_pgp(const unsigned char *data, size_t len)
 	return version > 0 && data[version] >= 3 && data[version] <= 6;
 }
 
-/* Returns the length of a JSON member's string value, or 0 if the member isn't found. */
-static size_t length_of_member(const char *text, const char *name)
-{
-	const char *at = strstr(text, name);
-
-	at = at ? at + strlen(name) : "";
-	at += strspn(at, " \t\n:");
-	return *at == '"' ? strcspn(at + 1, "\"") : 0;
-}
-
-/*
- * Determines the key size of a JSON Web Key (RFC 7518, section 6) from the length of its
- * base64url-encoded RSA modulus or EC x coordinate.
- */
-static const struct {
-	const char *member;
-	size_t len;
-	const char *mark;
-	enum piece piece;
-} web_keys[] = {
-    {"\"n\"", 342, "\"AQAB\"", PIECE_JWK_RSA_2048},
-    {"\"n\"", 512, "\"AQAB\"", PIECE_JWK_RSA_3072},
-    {"\"n\"", 683, "\"AQAB\"", PIECE_JWK_RSA_4096},
-    {"\"x\"", 43, "\"P-256\"", PIECE_JWK_P256},
-    {"\"x\"", 64, "\"P-384\"", PIECE_JWK_P384},
-};
-
 static enum piece piece_of_json(const char *text)
 {
-	if (!strstr(text, "\"kty\""))
-		return strstr(text, "\"PublicKey\"") ? PIECE_KMS : PIECE_UNKNOWN;
-	for (size_t i = 0; i < ARRAY_LENGTH(web_keys) && !strstr(text, "\"keys\""); i++) {
-		if (strstr(text, web_keys[i].mark) &&
-		    length_of_member(text, web_keys[i].member) == web_keys[i].len)
-			return web_keys[i].piece;
-	}
-	return PIECE_JWK;
+	if (strstr(text, "\"kty\""))
+		return PIECE_JWK;
+	return strstr(text, "\"PublicKey\"") ? PIECE_KMS : PIECE_UNKNOWN;
 }
 
 enum piece piece_of_file(const unsigned char *data, size_t len, const char *text)

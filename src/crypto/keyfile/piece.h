@@ -34,12 +34,6 @@ enum piece {
 	PIECE_PGP,
 	PIECE_KEYSTORE, /* Java keystore */
 	PIECE_JWK,
-	/* JSON Web Keys of standard sizes, for which we can suggest a conversion command. */
-	PIECE_JWK_RSA_2048,
-	PIECE_JWK_RSA_3072,
-	PIECE_JWK_RSA_4096,
-	PIECE_JWK_P256,
-	PIECE_JWK_P384,
 	PIECE_XML,
 	PIECE_HTML,
 	PIECE_GZIP,

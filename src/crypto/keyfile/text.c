@@ -1,7 +1,6 @@
 /* Converts key and certificate files to ASCII, and finds the PEM blocks in them. */
 #include "crypto/keyfile/text.h"
 
-#include "base/encoding.h"
 #include "base/utf8.h"
 
 #include <limits.h>
@@ -105,24 +104,20 @@ static size_t normalize(char *text, size_t len)
 	return out;
 }
 
-int key_text_read(const void *data, size_t len, struct secret *text)
+int key_text_read(const struct decoded *decoded, struct secret *text)
 {
-	struct decoded decoded;
-	int rc = decoded_open(&decoded, data, len);
-	const unsigned char *at = (const unsigned char *)decoded.start, *end = at + decoded.len;
+	const unsigned char *at = (const unsigned char *)decoded->start, *end = at + decoded->len;
 	size_t out = 0;
+	int rc = secret_resize(text, decoded->len);
 
-	if (rc == 0)
-		rc = secret_resize(text, decoded.len);
 	while (rc == 0 && at < end) {
 		char c = to_ascii(read_utf8(&at, end));
 
 		if (c)
 			text->data[out++] = (unsigned char)c;
 	}
-	if (rc == 0 && decoded.len > 0)
+	if (rc == 0 && decoded->len > 0)
 		rc = secret_resize(text, normalize((char *)text->data, out));
-	decoded_done(&decoded);
 	return rc;
 }
 

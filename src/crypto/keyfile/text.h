@@ -1,25 +1,25 @@
 /*
  * Converts key and certificate files to ASCII, and finds the PEM blocks (RFC 7468) in them. The
- * input may be in UTF-16, indented, pasted onto one line, or copied from a JSON string or a web
- * page.
+ * input may be indented, pasted onto one line, or copied from a JSON string or a web page.
  */
 #ifndef LOCALHSM_CRYPTO_KEYFILE_TEXT_H
 #define LOCALHSM_CRYPTO_KEYFILE_TEXT_H
 
 #include "base/attributes.h"
+#include "base/encoding.h"
 #include "base/secret.h"
 
 #include <stdbool.h>
 #include <stddef.h>
 
 /*
- * Converts 'data' to ASCII, and stores the result in 'text'. Returns 0 or ERR_MEMORY.
+ * Converts a file's text to ASCII, and stores the result in 'text'. Returns 0 or ERR_MEMORY.
  *
- * UTF-16 and UTF-32 are decoded. All line endings, including the escape sequence "\n", become
- * newlines. Unicode spaces become ASCII spaces, zero-width characters are removed, and other
- * non-ASCII characters become '?'.
+ * All line endings, including the escape sequence "\n", become newlines. Unicode spaces become
+ * ASCII spaces, zero-width characters are removed, and other non-ASCII characters become '?'. So
+ * does invalid UTF-8, because the text around a PEM block can be in any encoding.
  */
-MUST_CHECK int key_text_read(const void *data, size_t len, struct secret *text);
+MUST_CHECK int key_text_read(const struct decoded *decoded, struct secret *text);
 
 /*
  * Returns true if the data contains only empty lines and PEM blocks in OpenSSL's exact format. CR

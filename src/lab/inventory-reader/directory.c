@@ -49,6 +49,7 @@ static int load_file(struct loader *loader, const char *path, const char *name,
 	int rc;
 
 	file->path = pool_text(&loader->saved->pool, name);
+	file->full_path = pool_text(&loader->saved->pool, path);
 	if (loader->saved->pool.failed)
 		return error_raise(err, ERR_MEMORY);
 	file->modified = status->st_mtime * USEC_PER_SEC;

@@ -4,6 +4,8 @@
  */
 #include "lab/inventory-reader/private.h"
 
+#include "base/encoding.h"
+#include "base/quoted.h"
 #include "lab/inventory-reader/sdk3.h"
 
 #include <fnmatch.h>
@@ -14,6 +16,8 @@
  * SSM output, which contains the output of cloudhsm-cli.
  */
 #define LAYERS_MAX 4
+/* A longer path is replaced with a placeholder, so that the iconv command fits in a note. */
+#define ADVISED_PATH_MAX 160
 
 static const struct {
 	bool is_gap;
@@ -45,8 +49,6 @@ static const struct {
     [FINDING_MASKED] = {false,
 	"a key label contains ***, [MASKED], or the Unicode replacement character, so a logging "
 	"system might have altered the label. localhsm used the label unchanged"},
-    [FINDING_WINDOWS_1252] = {false,
-	"the file is not valid Unicode, so localhsm assumes that it is encoded in Windows-1252"},
     [FINDING_ZONE] = {false,
 	"the AWS CLI's text format shows a subnet's Availability Zone only if the subnet has an "
 	"HSM. localhsm assigned Availability Zones to the other subnets in alphabetical order, "
@@ -140,27 +142,82 @@ static bool contains(const struct bytes *text, const char *word)
 	return memmem(bytes_text(text), text->len, word, strlen(word)) != NULL;
 }
 
-/*
- * Returns true if a file might contain cluster descriptions. This lets the first pass skip the
- * large key lists. UTF-16 and UTF-32 files, which contain NUL bytes, are never skipped.
- */
-static bool may_describe_clusters(const struct bytes *data)
+/* Lets the first pass skip the large key lists. */
+static bool may_describe_clusters(const char *text)
 {
-	return strlen(bytes_text(data)) < data->len || strstr(bytes_text(data), "Cluster") ||
-	       strstr(bytes_text(data), "CLUSTERS");
+	return strstr(text, "Cluster") || strstr(text, "CLUSTERS");
 }
 
-static void read_layers(struct reader_source *source, struct bytes *data)
+/*
+ * Copies the text without the byte order marks that concatenating files leaves at the start of a
+ * line, or between two JSON documents. Any other mark might be part of a key label.
+ */
+static void copy_without_marks(const struct decoded *decoded, struct bytes *text)
+{
+	const char *copied = decoded->start;
+
+	for (const char *mark = strstr(copied, UTF8_BOM); mark; mark = strstr(mark + 1, UTF8_BOM)) {
+		const char *after = mark + strlen(UTF8_BOM);
+
+		if (mark == copied || mark[-1] == '\n' || (mark[-1] == '}' && *after == '{')) {
+			bytes_append(text, copied, (size_t)(mark - copied));
+			copied = after;
+		}
+	}
+	bytes_append_text(text, copied);
+}
+
+/* Fills in 'text' if this pass needs the file. Returns the first line that isn't text, or 0. */
+static size_t decode(
+    const struct reader_source *source, const struct bytes *data, struct bytes *text)
+{
+	struct decoded decoded;
+	size_t bad_line = 0;
+
+	if (decoded_open(&decoded, bytes_text(data), data->len) != 0) {
+		source->saved->pool.failed = true;
+	} else if (!source->reader->clusters_only || may_describe_clusters(decoded.start)) {
+		bad_line = decoded_find_bad_line(&decoded);
+		if (bad_line == 0)
+			copy_without_marks(&decoded, text);
+	}
+	decoded_done(&decoded);
+	return bad_line;
+}
+
+static void report_encoding(
+    struct saved_inventory *saved, const struct saved_file *file, size_t line)
+{
+	struct bytes quoted = BYTES_INIT;
+	const char *path = "FILE";
+
+	if (memchr(file->data.data, '\0', file->data.len)) {
+		reader_gap(saved, NULL, file->path,
+		    "the file was skipped, because line %zu " NOT_UTF8
+		    ", or remove it if it isn't command output",
+		    line);
+		return;
+	}
+	if (file->full_path) {
+		bytes_append_text(&quoted, file->full_path[0] == '-' ? "./" : "");
+		quoted_append_inner(&quoted, file->full_path);
+		path = quoted.len <= ADVISED_PATH_MAX ? bytes_text(&quoted) : path;
+	}
+	reader_gap(saved, NULL, file->path,
+	    "the file was skipped, because line %zu " NOT_UTF8
+	    ". If it is in Latin-1, run 'iconv -f "
+	    "ISO-8859-1 -t UTF-8 %s >%s.new && mv %s.new %s'. Otherwise, pass its encoding to -f",
+	    line, path, path, path, path);
+	saved->pool.failed |= bytes_failed(&quoted);
+	bytes_done(&quoted);
+}
+
+/* Parses the text, and any output that is embedded in it. Frees the text. */
+static void read_layers(struct reader_source *source, struct bytes text)
 {
 	const struct reader_sink sink = {
 	    on_value, on_line, on_finding, source, &source->saved->pool};
-	struct bytes text = BYTES_INIT;
 
-	if (!source->reader->clusters_only || may_describe_clusters(data))
-		reader_decode(data->data, data->len, &text, &sink);
-	/* Free the raw data early, because a full cluster's key list is tens of megabytes. */
-	if (!source->reader->clusters_only)
-		bytes_done(data);
 	for (; text.len > 0 && source->layer < LAYERS_MAX; source->layer++) {
 		if (contains(&text, "--Output truncated--") ||
 		    contains(&text, "--output truncated--"))
@@ -219,10 +276,17 @@ void reader_read_file(struct inventory_reader *reader, struct saved_file *file)
 	    .reader = reader, .saved = reader->saved, .path = file->path};
 	const char *archive = archive_format(&file->data);
 	const bool is_empty = file->data.len == 0;
+	struct bytes text = BYTES_INIT;
+	const size_t bad_line = archive ? 0 : decode(&source, &file->data, &text);
 
-	if (!archive)
-		read_layers(&source, &file->data);
-	if (reader->clusters_only || note_findings(&source) || source.has_list)
+	if (!reader->clusters_only) {
+		if (bad_line > 0)
+			report_encoding(source.saved, file, bad_line);
+		/* Free the raw data early, because a key list can be tens of megabytes. */
+		bytes_done(&file->data);
+	}
+	read_layers(&source, text);
+	if (reader->clusters_only || bad_line > 0 || note_findings(&source) || source.has_list)
 		return;
 	if (archive)
 		reader_gap(source.saved, NULL, file->path,

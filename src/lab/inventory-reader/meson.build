@@ -8,7 +8,6 @@ sources = files(
   'contradictions.c',
   'count.c',
   'directory.c',
-  'encoding.c',
   'file.c',
   'folder.c',
   'json.c',

@@ -12,7 +12,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#define REASON_MAX 600
+#define REASON_MAX 1024
 
 bool reader_add_text(
     /* NOLINTNEXTLINE(readability-non-const-parameter): POOL_ADD changes count */

@@ -1,6 +1,6 @@
 /*
  * Extracts command output from saved text, such as terminal and CI logs. These functions handle
- * only encodings and formats, and pass what they find to callbacks. Each runs in linear time.
+ * only formats, and pass what they find to callbacks. Each runs in linear time.
  */
 #ifndef LOCALHSM_LAB_INVENTORY_READER_TEXT_H
 #define LOCALHSM_LAB_INVENTORY_READER_TEXT_H
@@ -32,7 +32,6 @@ enum reader_finding {
 	FINDING_UNEVEN_WRAP,
 	FINDING_WRAPPED_VALUE,
 	FINDING_MASKED,
-	FINDING_WINDOWS_1252,
 	FINDING_ZONE,
 	FINDING_NO_MEMORY,
 	FINDING_COUNT
@@ -84,10 +83,6 @@ static inline size_t reader_trimmed_length(const char *text)
 		len--;
 	return len;
 }
-
-/* Converts 'data' to UTF-8 and appends it to 'text'. Each line may have a different encoding. */
-void reader_decode(
-    const void *data, size_t len, struct bytes *text, const struct reader_sink *sink);
 
 /*
  * Splits text into lines, and removes terminal control sequences. Returns false if memory runs out.

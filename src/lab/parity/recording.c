@@ -186,16 +186,14 @@ static int read_records(struct recording_reader *reader, const char *text)
 int recording_read(const char *path, struct recording *recording, struct error *err)
 {
 	struct bytes data = BYTES_INIT;
-	struct decoded text;
+	struct decoded text = {.copy = SECRET_INIT};
 	int rc = file_read(path, RECORDING_MAX, &data, err);
 
 	*recording = (struct recording){.steps = json_new_object()};
-	if (decoded_open(&text, bytes_text(&data), data.len) != 0 || !recording->steps)
+	if (!recording->steps)
 		rc = error_raise(err, ERR_MEMORY);
-	if (rc == 0 && memchr(text.start, '\0', text.len))
-		rc = error_raisef(err, ERR_LAB,
-		    "File %s isn't a text file. If the file is compressed, decompress it first",
-		    path);
+	if (rc == 0)
+		rc = decoded_open_file(&text, path, bytes_text(&data), data.len, err);
 	if (rc == 0)
 		rc = read_records(&(struct recording_reader){recording, path, 1, err}, text.start);
 	decoded_done(&text);

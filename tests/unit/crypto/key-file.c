@@ -88,8 +88,12 @@ static const struct {
     {AS_IT_IS, "LS0tLS1CRUdJTiBQVUJMSUMgS0VZLS0tLS0K\n", NULL, "k",
 	"the file is base64-encoded PEM. To print the public key, run: base64 -di k"},
     {AS_IT_IS, "data:\n  k: LS0tLS1CRUdJTiBQVUJMSUMgS0VZLS0tLS0K\n", NULL, "k",
-	"the file is text that contains base64-encoded PEM. To print the public key, run: "
-	"grep -o 'LS0tLS1CRUdJTi[[:alnum:]+/=]*' k | base64 -d"},
+	"the file is text that contains base64-encoded PEM" ASK "a public key in PEM"},
+    {AS_IT_IS, "ssh-ed25519 AAAA me\n", NULL, "k",
+	"the file is an OpenSSH Ed25519 public key, not PEM" ASK "a public key in PEM"},
+    {AS_IT_IS, "hello\nM\xfcller\n", NULL, "k",
+	"the file is not in PEM format, and line 2 is not valid UTF-8 text. Save the file as "
+	"UTF-8"},
     {AS_IT_IS, "\n<!doctype HTML>", NULL, "k",
 	"the file is a web page. Download the raw file instead"},
     {AS_IT_IS,

@@ -217,7 +217,12 @@ START_TEST(rejects_an_embedded_nul)
 {
 	char reason[20] = "";
 
-	refuse("[1]\0", 4, "line 1, column 4: there is a control character (0x00) here. Remove it");
+	refuse("[1]\0", 4, "line 1, column 4: there is a NUL byte here. Save the file as UTF-8");
+	refuse("[1]\1", 4, "line 1, column 4: there is a control character (0x01) here. Remove it");
+	/* UTF-16 without a byte order mark, and UTF-32 with one. */
+	refuse("[\0]\0", 4, "line 1, column 2: there is a NUL byte here. Save the file as UTF-8");
+	refuse("\xff\xfe\0\0[\0\0\0]\0\0\0", 12,
+	    "line 1, column 1: there is a NUL byte here. Save the file as UTF-8");
 	refuse("\"a\0b\"", 5,
 	    "line 1, column 3: a control character in a string must be written as a \\u escape");
 	/* The error message is truncated to fit the buffer. */

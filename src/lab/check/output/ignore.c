@@ -9,7 +9,6 @@
 #include "base/files.h"
 #include "base/names.h"
 #include "base/text.h"
-#include "base/utf8.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -114,9 +113,6 @@ static int read_line(char *at, size_t line, struct check_result *result, struct 
 	at += strspn(at, BLANKS);
 	if (*at == '\0' || *at == '#')
 		return 0;
-	if (!utf8_is_text(at))
-		return error_raisef(
-		    err, ERR_LAB, "The line is not valid UTF-8. Save the file with UTF-8 encoding");
 	entry = POOL_ADD(&result->report.pool, result->ignores, result->n_ignores);
 	entry->line = line;
 	rc = read_rule(&at, entry, err);
@@ -126,16 +122,16 @@ static int read_line(char *at, size_t line, struct check_result *result, struct 
 static int read_text(const char *path, struct pool *pool, char **text, struct error *err)
 {
 	struct bytes file = BYTES_INIT;
-	struct decoded decoded;
+	struct decoded decoded = {.copy = SECRET_INIT};
 	int rc = file_read(path, FILE_MAX, &file, err);
 
-	pool->failed |= decoded_open(&decoded, bytes_text(&file), file.len) != 0;
-	*text = pool_array(pool, decoded.len + 1, 1);
+	if (rc == 0)
+		rc = decoded_open_file(&decoded, path, bytes_text(&file), file.len, err);
+	*text = rc == 0 ? pool_array(pool, decoded.len + 1, 1) : NULL;
 	if (rc == 0)
 		rc = pool_check(pool, err);
-	if (rc == 0 && *text && strlen(memcpy(*text, decoded.start, decoded.len)) != decoded.len)
-		rc = error_raisef(err, ERR_LAB,
-		    "The file %s contains a NUL byte. Save the file as UTF-8 text", path);
+	if (rc == 0 && *text)
+		memcpy(*text, decoded.start, decoded.len);
 	decoded_done(&decoded);
 	bytes_done(&file);
 	return rc;
