@@ -12,38 +12,32 @@
 #include "cli/reply.h"
 #include "commands/common/complete.h"
 #include "commands/localhsm/app.h"
-#include "commands/localhsm/inventory-option.h"
 #include "commands/localhsm/output.h"
 #include "localhsm/cluster-name.h"
 #include "localhsm/config.h"
 
 #include <string.h>
 
-enum option {
-	OPT_INVENTORY,
-	OPT_LISTS,
-	OPT_CLUSTER_ID,
-	OPT_FAIL_ON,
-	OPT_IGNORE,
-	OPT_OUTPUT,
-	OPT_SAVE
-};
+enum option { OPT_INVENTORY, OPT_CLUSTER_ID, OPT_FAIL_ON, OPT_IGNORE, OPT_OUTPUT, OPT_SAVE };
 
 static const struct option_choice thresholds[] = {
     [SEVERITY_ADVICE] = {"advice", "Exit with status 1 if there is any finding"},
     [SEVERITY_WARNING] = {"warning",
 	"Exit with status 1 if there is a warning or a critical finding"},
     [SEVERITY_CRITICAL] = {"critical",
-	"Exit with status 1 if there is a critical finding, such as an unusable key or a lockout"},
+	"Exit with status 1 if there is a critical finding, such as an unusable key, a lockout, or "
+	"an incomplete inventory"},
     [SEVERITIES] = {"never", "Report the findings, but don't let them affect the exit status"},
 };
 
 static const struct option_choice formats[] = {FORMATS_PAGE, FORMAT_CSV, FORMAT_JUNIT};
 
 static const struct option_spec options[] = {
-    INVENTORY_OPTIONS(OPT_INVENTORY, 0,
-	"Check real clusters by reading the inventory files in the specified directory. To create "
-	"these files, run localhsm's 'collect' script"),
+    [OPT_INVENTORY] = {.name = "inventory",
+	.type = OPTION_PATH,
+	.metavar = "DIR",
+	.help = "Check real clusters by reading the inventory files in the specified directory. To "
+		"create these files, run localhsm's 'collect' script"},
     [OPT_CLUSTER_ID] = {.name = "cluster-id",
 	.positional = "CLUSTER",
 	.type = OPTION_STRING,
@@ -66,16 +60,11 @@ static const struct option_spec options[] = {
     [OPT_SAVE] = SAVE_OPTION(".html, .md, .csv, or .xml (JUnit)"),
 };
 
-static int check(const struct args *args, struct error *err)
-{
-	return inventory_option_check(args, OPT_INVENTORY, err);
-}
-
 static int examine(
     struct host *host, const struct args *args, struct check_report *report, struct error *err)
 {
 	struct check_request request = {.cluster_id = args_text(args, OPT_CLUSTER_ID)};
-	const char *inventory = inventory_option_path(args, OPT_INVENTORY);
+	const char *inventory = args_text(args, OPT_INVENTORY);
 	struct error failure = ERROR_INIT;
 	struct cluster_choice choice;
 	int rc;
@@ -166,8 +155,9 @@ const struct command command_check = {
 	"check' doesn't log in to the HSMs or change anything. The rules are listed in "
 	"localhsm-check(1).\n\n"
 	"Each finding has a severity: critical, warning, or advice. The exit status is 1 if there "
-	"is a critical finding, or if there are no clusters to check. To make the check also fail "
-	"on less severe findings, use --fail-on. On a terminal, the most severe findings are "
+	"is a critical finding, or if there are no clusters to check. A damaged or incomplete "
+	"inventory is a critical finding. To make the check also fail on less severe findings, use "
+	"--fail-on. On a terminal, the most severe findings are "
 	"printed last, just above the summary. Text output shows only the first few affected "
 	"resources for each rule, and the other formats show all of them.",
     .details =
@@ -181,16 +171,22 @@ const struct command command_check = {
 	"cluster, run them on the host where you collected the inventory. In JSON output, the "
 	"'run-as' field names the HSM user who must run the repair command. Export that user's "
 	"credentials in CLOUDHSM_ROLE and CLOUDHSM_PIN first. If a repair requires 'cloudhsm-cli "
-	"interactive', the 'session-command' field contains the line to enter in the session. If "
+	"interactive', the finding has a 'session-command' field instead of 'command', with the "
+	"line to enter in the session. In CSV output, that line is in the 'command' column. If "
 	"a repair requires quorum approval, the 'approval' field names the quorum service. Pass "
 	"that name to the --service option of 'quorum token-sign generate'.\n\n"
 	"## Inventories and skipped rules\n\n"
-	"A damaged inventory is reported as a warning, and so is an inventory that is more than "
-	"30 days old. An incomplete inventory produces a finding with the severity 'advice'. In "
-	"JSON output, the 'not-checked' field lists the rules that were skipped because data is "
-	"missing. Some rules need information that localhsm can't access, such as the passwords "
-	"on a real cluster. The 'limits' field lists those rules. A skipped rule doesn't cause "
-	"the check to fail.\n\n"
+	"The check fails if the inventory is damaged (the rule 'damaged-list'), or lacks something "
+	"that the 'collect' script could have saved (the rule 'missing-list'). That includes a "
+	"user's keys, an HSM that didn't respond, and the contents of another cluster in the same "
+	"Region. To check only one cluster, use --cluster-id. To accept that a user's keys are "
+	"missing, add the line 'missing-list USER REASON' to the ignore file. In JSON output, the "
+	"'not-checked' field lists the rules that were skipped because data is missing. An "
+	"inventory that is more than 30 days old causes a warning.\n\n"
+	"Some rules need information that no inventory shows, such as passwords, or the keys of a "
+	"connected KMS key store. The 'limits' field lists those rules, which don't cause the "
+	"check "
+	"to fail.\n\n"
 	"## Accepting findings\n\n"
 	"To accept a finding, list it in a file and pass that file to --ignore. Each line of the "
 	"file contains a rule name, a resource, and your reason for accepting the finding. Lines "
@@ -216,6 +212,5 @@ const struct command command_check = {
     .is_text = output_is_text,
     .progress = "Checking the clusters",
     .section = {"RULES", write_rules},
-    .check = check,
     .run = run,
 };

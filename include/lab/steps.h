@@ -24,13 +24,6 @@ struct repair_prerequisites {
 const char *steps_explain_session(const struct repair_prerequisites *prerequisites);
 
 /*
- * Appends the suggested command in 'line' to 'text', for use in JSON or CSV output. Set
- * 'needs_session' if the command must be entered in 'cloudhsm-cli interactive'. The command is then
- * prefixed with "cloudhsm-cli", for compatibility with the output of earlier releases.
- */
-void steps_append_with_program(struct bytes *text, const char *line, bool needs_session);
-
-/*
  * Appends a command with the given arguments to the shell command line in 'line'. To add more
  * arguments to that command, call quoted_append_words().
  */

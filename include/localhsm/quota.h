@@ -4,6 +4,8 @@
 
 #include "base/attributes.h"
 
+#include <stdint.h>
+
 struct error;
 struct estate;
 struct estate_quotas;
@@ -14,5 +16,7 @@ struct estate_quotas;
 /* Works like estate_quotas(), but runs inside the caller's transaction. */
 MUST_CHECK int estate_count_quotas(
     struct estate *estate, struct estate_quotas *quotas, struct error *err);
+/* Counts the Region's HSMs that aren't being deleted. Call it inside a transaction. */
+MUST_CHECK int estate_count_staying_hsms(struct estate *estate, uint64_t *count, struct error *err);
 
 #endif

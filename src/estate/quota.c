@@ -19,14 +19,14 @@ static int count_clusters(struct estate *estate, uint64_t *used, struct error *e
 	return rc;
 }
 
-static int count_hsms(struct estate *estate, uint64_t *used, struct error *err)
+static int count_hsms(struct estate *estate, bool counts_deleting, uint64_t *used, struct error *err)
 {
 	struct hsm_row *hsms = NULL;
 	size_t count = 0;
 	int rc = store_hsm_list(estate->store, NULL, &hsms, &count, err);
 
 	for (size_t i = 0; rc == 0 && i < count; i++)
-		*used += estate_is_zone_of(hsms[i].zone, estate->region);
+		*used += estate_is_zone_of(hsms[i].zone, estate->region) && (counts_deleting || hsms[i].state != HSM_DELETE_IN_PROGRESS);
 	free(hsms);
 	return rc;
 }
@@ -44,7 +44,13 @@ int estate_count_quotas(struct estate *estate, struct estate_quotas *quotas, str
 		    estate, "quota-hsms-per-cluster", &quotas->hsms_per_cluster, err);
 	if (rc == 0)
 		rc = count_clusters(estate, &quotas->clusters_used, err);
-	return rc == 0 ? count_hsms(estate, &quotas->hsms_used, err) : rc;
+	return rc == 0 ? count_hsms(estate, true, &quotas->hsms_used, err) : rc;
+}
+
+int estate_count_staying_hsms(struct estate *estate, uint64_t *count, struct error *err)
+{
+	*count = 0;
+	return count_hsms(estate, false, count, err);
 }
 
 int estate_quotas(struct estate *estate, struct estate_quotas *quotas, struct error *err)

@@ -8,14 +8,14 @@
  * finding begins or the rule returns.
  *
  * Missing data never counts as a pass. A rule that can't be fully applied must record that with
- * checker_note_missing() or checker_note_limit().
+ * checker_note_missing(), which makes the check of an inventory fail, or with checker_note_limit()
+ * if no inventory could have the data.
  */
 #include "lab/check/checker.h"
 
 #include "base/error.h"
 #include "base/plural.h"
 #include "lab/check/repair/repair.h"
-#include "localhsm/api-kms.h"
 
 #include <assert.h>
 #include <limits.h>
@@ -248,10 +248,9 @@ bool check_key_is_known(const struct key_record *key, uint64_t attributes)
 	       !key->has_conflict;
 }
 
-bool check_key_is_hidden_by_kms(const struct inventory *cluster, const struct key_record *key)
+bool checker_lacks_key_list(const struct checker *checker, const struct key_record *key)
 {
-	return cluster->is_from_lists && !key_knows(key, FACT(FACT_OWNER)) &&
-	       strcmp(cluster->saved.only_unlisted_user, KMS_USER) == 0;
+	return checker->has_unlisted_user && !key_knows(key, FACT(FACT_OWNER));
 }
 
 void checker_note_unknown_keys(struct checker *checker, size_t count)
@@ -273,28 +272,49 @@ void checker_for_each_key(struct checker *checker, uint64_t attributes,
 		if (check_key_is_known(&cluster->keys[i], attributes))
 			examine(checker, &cluster->keys[i]);
 		else
-			unknown += !check_key_is_hidden_by_kms(cluster, &cluster->keys[i]);
+			unknown += !checker_lacks_key_list(checker, &cluster->keys[i]);
 	}
 	checker_note_unknown_keys(checker, unknown);
 }
 
 /* Building the report */
 
+static void note_inventory_scope(struct checker *checker)
+{
+	const struct inventory *cluster = checker->cluster;
+
+	for (size_t i = 0; i < cluster->n_users; i++)
+		checker->has_unlisted_user |= cluster->users[i].is_unlisted;
+	if (!cluster->has_contents && inventory_shows(cluster, SHOWN_HSMS) &&
+	    inventory_hsms(cluster, HSM_ACTIVE) == 0)
+		checker_note_limit(checker,
+		    "The cluster has no active HSM, so its users, keys, and "
+		    "policies can't be listed.");
+	else if (!cluster->has_contents)
+		checker_note_missing(checker, cluster->cluster_id,
+		    "The inventory doesn't include this cluster's users, keys, or policies.");
+	else if (inventory_is_partly_listed(cluster))
+		checker_note_missing(checker, "hsms",
+		    "Some HSMs didn't respond when the inventory was collected, so their users and "
+		    "keys weren't checked.");
+	else if (cluster->saved.n_serials == 0 && !cluster->saved.is_from_sdk3)
+		checker_note_missing(checker, "hsm-info",
+		    "The inventory is missing the output of 'cluster hsm-info', which shows "
+		    "whether "
+		    "every HSM responded.");
+}
+
 static void note_scope(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
 
 	checker->rule = RULE_COUNT;
-	if (!cluster->has_contents || !check_is_in_service(cluster))
+	if (cluster->is_from_lists)
+		note_inventory_scope(checker);
+	else if (!cluster->has_contents || !check_is_in_service(cluster))
 		checker_note_missing(checker, cluster->cluster_id,
-		    cluster->is_from_lists
-			? "The inventory doesn't include this cluster's users, keys, or policies."
-			: "localhsm can't read the cluster's users, keys, or policies, because the "
-			  "cluster isn't ready or has no active HSM.");
-	else if (inventory_is_partly_listed(cluster))
-		check_omit(checker->report, RULE_COUNT, cluster->cluster_id, false,
-		    "Some HSMs didn't respond when the inventory was collected, so their users and "
-		    "keys weren't checked.");
+		    "localhsm can't read the cluster's users, keys, or policies, because the "
+		    "cluster isn't ready or has no active HSM.");
 	if (cluster->is_twin)
 		checker_note_limit(checker,
 		    "This cluster is a twin, and has only dummy keys. The real cluster might have "
@@ -364,6 +384,25 @@ void check_add_orphaned_store(
 
 	SET_TEXT(deleted.cluster_id, cluster_id);
 	apply_rule(&checker, RULE_KEY_STORE_ORPHANED);
+	checker_done(&checker);
+}
+
+void check_add_undescribed_cluster(
+    struct check_report *report, const char *store_id, const char *cluster_id)
+{
+	struct inventory first = {.is_from_lists = true};
+	struct checker checker = {.cluster = &first,
+	    .report = report,
+	    .pool = &report->pool,
+	    .rule = RULE_KEY_STORE_ORPHANED};
+
+	SET_TEXT(first.cluster_id, report->n_clusters > 0 ? report->clusters[0].cluster_id : "");
+	checker_note_missing(&checker, cluster_id,
+	    pool_format(&checker.scratch,
+		"KMS key store %s uses cluster %s, but the inventory doesn't show whether that "
+		"cluster still exists.",
+		store_id, cluster_id));
+	apply_rule(&checker, RULE_MISSING_LIST);
 	checker_done(&checker);
 }
 

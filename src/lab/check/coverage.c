@@ -4,10 +4,6 @@
  */
 #include "lab/check/checker.h"
 
-#include "localhsm/api-kms.h"
-
-#include <string.h>
-
 /* How much of a cluster was read. Each level includes the levels before it. */
 enum input_level {
 	INPUT_DESCRIPTION, /* What the AWS API reports about a cluster in any state. */
@@ -90,9 +86,10 @@ static enum input_level find_level(const struct checker *checker)
 	if (!cluster->has_contents || inventory_is_partly_listed(cluster) ||
 	    checker->has_damaged_input)
 		return INPUT_SERVICE;
-	/* Only KMS can list the keys of kmsuser, so their absence is a limit instead of a gap. */
+	/* Only KMS can list a connected key store's keys, so their absence is a limit. */
 	for (size_t i = 0; i < cluster->n_users; i++) {
-		if (cluster->users[i].is_unlisted && strcmp(cluster->users[i].name, KMS_USER) != 0)
+		if (cluster->users[i].is_unlisted &&
+		    !check_is_managed_by_kms(cluster, cluster->users[i].name))
 			return INPUT_USERS;
 	}
 	return INPUT_KEYS;

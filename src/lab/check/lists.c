@@ -36,10 +36,7 @@ static void report_left_out(struct check_report *report, const struct saved_inve
 		if (store->is_orphaned)
 			check_add_orphaned_store(report, store->id, store->cluster_id);
 		else
-			check_omit(report, RULE_KEY_STORE_ORPHANED, "", false,
-			    "KMS key store %s uses cluster %s, but the inventory doesn't show "
-			    "whether that cluster still exists.",
-			    store->id, store->cluster_id);
+			check_add_undescribed_cluster(report, store->id, store->cluster_id);
 	}
 }
 

@@ -24,12 +24,6 @@ const char *steps_explain_session(const struct repair_prerequisites *prerequisit
 	       "interactive' session.";
 }
 
-void steps_append_with_program(struct bytes *text, const char *line, bool needs_session)
-{
-	bytes_append_text(text, needs_session ? "cloudhsm-cli " : "");
-	bytes_append_text(text, line);
-}
-
 struct bytes *steps_next(struct bytes *line)
 {
 	if (line->len > 0)

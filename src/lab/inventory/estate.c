@@ -326,6 +326,7 @@ static int read_quotas(struct inventory *inventory, struct estate *estate, struc
 	struct quota_cache *cache = estate_attachment(estate, &type);
 	struct regional_quotas *all;
 	struct estate_quotas quotas;
+	uint64_t staying = 0;
 	int rc;
 
 	if (!cache)
@@ -342,10 +343,12 @@ static int read_quotas(struct inventory *inventory, struct estate *estate, struc
 		}
 	}
 	rc = estate_count_quotas(estate, &quotas, err);
+	if (rc == 0)
+		rc = estate_count_staying_hsms(estate, &staying, err);
 	if (rc != 0)
 		return rc;
-	inventory->quotas =
-	    (struct inventory_quotas){quotas.hsms_per_cluster, quotas.hsms, quotas.hsms_used};
+	inventory->quotas = (struct inventory_quotas){
+	    quotas.hsms_per_cluster, quotas.hsms, quotas.hsms_used, staying};
 	all = array_add(cache->at, &cache->count, sizeof(*all));
 	if (!all)
 		return error_raise(err, ERR_MEMORY);

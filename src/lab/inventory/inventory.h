@@ -176,6 +176,7 @@ struct inventory_backups {
 /* The quotas on the number of HSMs. For a real cluster, AWS's default quotas are assumed. */
 struct inventory_quotas {
 	uint64_t per_cluster, per_region, used_in_region;
+	uint64_t staying_in_region; /* The HSMs of 'used_in_region' that aren't being deleted. */
 };
 
 /*

@@ -199,11 +199,18 @@ static void find_source_expiry(
 static void assume_quotas(
     struct inventory *inventory, const struct saved_inventory *saved, const char *region)
 {
-	inventory->quotas = (struct inventory_quotas){CLUSTER_HSMS_MAX, QUOTA_DEFAULT_HSMS, 0};
+	struct inventory_quotas *quotas = &inventory->quotas;
+
+	*quotas = (struct inventory_quotas){
+	    .per_cluster = CLUSTER_HSMS_MAX, .per_region = QUOTA_DEFAULT_HSMS};
 	for (size_t i = 0; i < saved->n_clusters; i++) {
-		if (strcmp(saved->clusters[i].region, region) == 0)
-			inventory->quotas.used_in_region +=
-			    saved->clusters[i].evidence->described_hsms;
+		const struct listed_cluster *cluster = &saved->clusters[i];
+
+		if (strcmp(cluster->region, region) != 0 || cluster->evidence->described_hsms == 0)
+			continue;
+		quotas->used_in_region += cluster->evidence->described_hsms;
+		/* The reader skips the HSMs that are being deleted. */
+		quotas->staying_in_region += cluster->n_hsms;
 	}
 }
 

@@ -94,8 +94,7 @@ JSON_ROW(put_cluster, CLUSTER_COLUMNS, const struct status_cluster *cluster,
 	X(TEXTS, "missing-on", EACH_IF(item->cluster->n_hsms, (item->missing_on >> i) & 1U),       \
 	    item->cluster->hsms[i].hsm_id)                                                         \
 	X(BOOL, "differs", item->differs)                                                          \
-	IF(item->command, APPENDED, "command",                                                     \
-	    steps_append_with_program(&text, item->command, item->needs_session))                  \
+	IF(item->command && !item->needs_session, TEXT, "command", item->command)                  \
 	IF(item->needs_session, TEXT, "session-command", item->command)                            \
 	X(TEXT, "advice", item->advice)
 JSON_ROW(put_item, ITEM_COLUMNS, const struct status_item *item)

@@ -50,7 +50,7 @@ class CommandTest(lab.LabTest):
     def check(self, *words, ignore=None):
         if ignore is not None:
             words += ("--ignore", self.estate.write("accepted", ignore))
-        return self.estate.run("localhsm", "check", "--lists", "lists", *words)
+        return self.estate.run("localhsm", "check", "--inventory", "lists", *words)
 
     def ignored(self, entries, *words):
         data = self.check(*words, ignore=entries).data
@@ -61,7 +61,7 @@ class CommandTest(lab.LabTest):
         return list(csv.DictReader(io.StringIO(self.check("--output", "csv", **more).stdout)))
 
     def on_terminal(self, *words, **env):
-        command = [self.lab.program("localhsm"), "check", "--lists", "lists", *words]
+        command = [self.lab.program("localhsm"), "check", "--inventory", "lists", *words]
         with Terminal(command, self.estate.environment({"TERM": "xterm"}, env), self.estate.work) as terminal:
             terminal.wait()
             return terminal.raw.decode()

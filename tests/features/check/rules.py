@@ -96,13 +96,13 @@ class Case(lab.LabTest):
         """Asserts that the rule has findings, and that an inventory collected as these users gives the same ones."""
         own = {fact for fact in facts(check(self.estate)) if fact[0] == rule}
         collect(self.estate, *names, **more)
-        report = check(self.estate, "--lists", "lists")
+        report = check(self.estate, "--inventory", "lists")
         self.assertTrue(own)
         self.assertEqual({fact for fact in facts(report) if fact[0] == rule}, own, report)
 
     def saved(self, files):
         lists.write(self.estate.path("saved"), files)
-        return check(self.estate, "--lists", "saved")
+        return check(self.estate, "--inventory", "saved")
 
     def approved(self, name, line, service, approvers, selector=""):
         """Runs a command with quorum approval. Uses one session, because a token is valid only in its own session."""
@@ -197,7 +197,7 @@ class Rules(Case):
         self.quiet("unreachable")
         self.localhsm(f"fault set --kind unreachable --hsm-id {second}")
         collect(self.estate, "alice")
-        report = check(self.estate, "--lists", "lists")
+        report = check(self.estate, "--inventory", "lists")
         self.assertIn("unreachable", unchecked(report))
         self.assertTrue(self.of("damaged-list", report=report))
         self.repair(self.finds("unreachable", "critical"))
@@ -299,7 +299,7 @@ class Rules(Case):
                 lock(self.estate, name)
         self.waits("admins-locked", "critical", says="(payroll). No repair command is shown")
         collect(self.estate, "alice")
-        listed, = self.of("admins-locked", report=check(self.estate, "--lists", "lists"))
+        listed, = self.of("admins-locked", report=check(self.estate, "--inventory", "lists"))
         self.assertRegex(listed["message"], "First try AWS's procedure.*No repair command is shown")
         self.repair(self.finds("inconsistent-key", "warning", "payroll"))
         self.repair(self.finds("admins-locked", "critical", says=f"({first}). Wait for the deletion"))
@@ -362,7 +362,7 @@ class Rules(Case):
             self.do("admin", SET_QUORUM.format("user", 4))
         self.quiet("quorum-unmet")
         collect(self.estate)
-        report = check(self.estate, "--lists", "lists")
+        report = check(self.estate, "--inventory", "lists")
         self.assertEqual([each["severity"] for each in self.of("quorum-unmet", report=report)], ["warning"])
         self.assertIn("quorum-unmet", [each.get("rule") for each in report["limits"]])
 
@@ -473,7 +473,7 @@ class Rules(Case):
                                "--use-key-quorum-value 2")
         self.assertEqual([each["label"] for each in self.of("key-quorum-unmet")], ["pair"])
         collect(self.estate, "admin", "alice", "bob")
-        found = self.of("key-quorum-unmet", report=check(self.estate, "--lists", "lists"))
+        found = self.of("key-quorum-unmet", report=check(self.estate, "--inventory", "lists"))
         self.assertEqual({each["label"]: each["severity"] for each in found},
                          {"pair": "critical", "of-alice": "warning", "of-bob": "warning"})
 
@@ -710,7 +710,7 @@ class Rules(Case):
         lock(self.estate, "alice")
         self.quiet("key-owner", "other")
         self.estate.shell("cloudhsm-cli user list >lists/cluster/users.json")
-        self.assertEqual(len(self.of("key-owner", report=check(self.estate, "--lists", "lists"))), 2)
+        self.assertEqual(len(self.of("key-owner", report=check(self.estate, "--inventory", "lists"))), 2)
         self.finds("key-owner", "warning", "lent")
         self.repair(self.finds("key-owner", "critical", "own"))
 
@@ -750,7 +750,7 @@ class Rules(Case):
         self.localhsm("set quota-hsms --number 6")
         self.estate.up("fourth", "--hsms", "1")
         self.estate.shell("mkdir lists; localhsm cloudhsmv2 describe-clusters >lists/clusters.json")
-        for finding in self.of("two-hsms", report=check(self.estate, "--lists", "lists")):
+        for finding in self.of("two-hsms", report=check(self.estate, "--inventory", "lists")):
             self.assertNotIn("command", finding)
             self.assertIn("default quota is 6", finding["message"])
 
@@ -866,7 +866,7 @@ class Rules(Case):
         self.quiet("backup-copy")
         for regions, is_open in ((["us-east-1"], True), (["us-east-1", "eu-west-1"], False)):
             collect(self.estate, regions=regions)
-            report = check(self.estate, "--lists", "lists")
+            report = check(self.estate, "--inventory", "lists")
             self.assertEqual(("backup-copy" in unchecked(report), self.of("backup-copy", report=report)), (is_open, []))
 
     def test_backup_copy_age(self):
@@ -1039,7 +1039,7 @@ class Rules(Case):
         self.do("admin", trust("kek"))
         self.waits("trusted-unwrap", "advice", "kek", says="no unwrap template")
         collect(self.estate, "alice")
-        report = check(self.estate, "--lists", "lists")
+        report = check(self.estate, "--inventory", "lists")
         self.assertEqual(self.of("trusted-unwrap", report=report), [])
         self.assertIn("(kek)", str([each for each in report["limits"] if each.get("rule") == "trusted-unwrap"]))
         self.turn_off("kek", "unwrap")
@@ -1050,7 +1050,7 @@ class Rules(Case):
         self.do("alice", f"{AES} kek --attributes extractable=false unwrap=true")
         self.do("admin", trust("kek"))
         collect(self.estate, "alice")
-        for report in check(self.estate), check(self.estate, "--lists", "lists"):
+        for report in check(self.estate), check(self.estate, "--inventory", "lists"):
             finding, = self.of("trusted-key", "kek", report)
             self.assertNotIn("command", finding)
 
@@ -1188,7 +1188,7 @@ class Rules(Case):
         self.on("hsm2m")
         self.make_key_store()
         self.localhsm("set lag realistic")
-        for options in (), ("--lists", "lists"):
+        for options in (), ("--inventory", "lists"):
             lock(self.estate, "kmsuser")
             collect(self.estate)
             finding, = self.of("locked-user", report=check(self.estate, *options))
@@ -1226,7 +1226,7 @@ class Rules(Case):
         # Output that was saved by hand might be filtered, so it doesn't prove that the cluster is gone.
         self.estate.shell(f"""mkdir part; localhsm kms describe-custom-key-stores >part/stores.json
             localhsm cloudhsmv2 describe-clusters --filters clusterIds={clone} >part/clusters.json""")
-        report = check(self.estate, "--lists", "part")
+        report = check(self.estate, "--inventory", "part")
         self.assertEqual((report["counts"]["critical"], "key-store-orphaned" in unchecked(report)), (0, True))
 
         self.move_key_store(f"custom-key-store --custom-key-store-id {store}", clone)
@@ -1266,7 +1266,7 @@ class Rules(Case):
         collect(self.estate, "admin", "alice", "bob", "carol", "dave", regions=["us-east-1", "eu-west-1"])
 
     def check_lists(self, *words):
-        return self.estate.run("localhsm", "check", "--lists", "lists", "--fail-on", "warning", *words)
+        return self.estate.run("localhsm", "check", "--inventory", "lists", "--fail-on", "warning", *words)
 
     def test_damaged_list(self):
         self.collect_whole()
@@ -1298,7 +1298,7 @@ class Rules(Case):
             os.remove(self.estate.path("saved", lists.CLUSTER, "origin.json"))
             for path in pathlib.Path(self.estate.path("saved")).rglob("*.json"):
                 os.utime(path, (saved, saved))
-            self.assertEqual(len(self.of("old-list", report=check(self.estate, "--lists", "saved"))), count)
+            self.assertEqual(len(self.of("old-list", report=check(self.estate, "--inventory", "saved"))), count)
 
     def test_dates_in_common_formats(self):
         self.on("none")
@@ -1334,7 +1334,7 @@ class RunningApplications(Case):
     def advice(self, rule, subject=None):
         """Returns the messages for the simulated cluster and for its inventory."""
         collect(self.estate, "admin")
-        reports = check(self.estate), check(self.estate, "--lists", "lists")
+        reports = check(self.estate), check(self.estate, "--inventory", "lists")
         return [self.of(rule, subject, report)[0]["message"] for report in reports]
 
     def test_applications_are_stopped_before_a_crypto_user_gets_a_password(self):
@@ -1382,7 +1382,7 @@ class Scenarios(Case):
         self.do("admin", trust("wrapping"), SET_QUORUM.format("user", 2), SET_QUORUM.format("quorum", 2))
         self.localhsm("clock advance --by 200d")
         collect(self.estate, "admin", "alice", "bob")
-        for report in check(self.estate), check(self.estate, "--lists", "lists"):
+        for report in check(self.estate), check(self.estate, "--inventory", "lists"):
             self.assertEqual([each for each in report["findings"] if each["severity"] != "advice"], [])
             self.assertGreaterEqual(report["clusters"][0]["keys"], 4)
 
@@ -1391,7 +1391,7 @@ class Scenarios(Case):
 
         Asserts that every finding is also in 'own', and that the given rules are reported as not checked.
         """
-        report = check(self.estate, "--lists", "lists")
+        report = check(self.estate, "--inventory", "lists")
         self.assertLessEqual(facts(report), own)
         self.assertLessEqual(set(rules), unchecked(report), report["not-checked"])
         return report
@@ -1445,7 +1445,7 @@ class Scenarios(Case):
         lock(self.estate, "alice")
         self.estate.run("configure-cli", "-a", describe(self.estate)["Hsms"][0]["EniIp"], check=True)
         collect(self.estate, "bob")
-        self.repair(self.of("locked-user", report=check(self.estate, "--lists", "lists"))[0])
+        self.repair(self.of("locked-user", report=check(self.estate, "--inventory", "lists"))[0])
         lock(self.estate, "alice")
         os.remove(self.estate.config_path())
         self.repair(self.finds("locked-user", "warning"))
@@ -1494,7 +1494,7 @@ class Scenarios(Case):
         self.estate.write("lists/log", self.estate.run("cloudhsm_mgmt_util", config, stdin="listUsers\nquit\n").stdout)
         own, listed = ({(rule, subject) for rule, _, subject in facts(report) if rule.endswith("-user")} | {
             rule for rule, severity, _ in facts(report) if severity == "critical"}
-            for report in (check(self.estate), check(self.estate, "--lists", "lists")))
+            for report in (check(self.estate), check(self.estate, "--inventory", "lists")))
         self.assertEqual((listed, len(own)), (own, 5))
 
     def test_client_sdk_3_inventory_shows_a_user_with_different_roles(self):
@@ -1515,7 +1515,7 @@ class Scenarios(Case):
         lock(self.estate, "bob")
         os.mkdir(self.estate.path("lists"))
         self.estate.write("lists/log", self.estate.run("key_mgmt_util", stdin="listUsers\nexit\n").stdout)
-        finding, = self.of("locked-user", report=check(self.estate, "--lists", "lists"))
+        finding, = self.of("locked-user", report=check(self.estate, "--inventory", "lists"))
         self.assertIn("requires a Client SDK 5", finding["message"])
 
     def test_client_sdk_3_inventory(self):

@@ -132,7 +132,7 @@ class Walk(lab.LabTest):
         """Compares the findings for the live cluster and for its inventory, and returns those that both have."""
         # Collect the inventory first, because the script's logins can change the counts of failed logins.
         collect(estate, "admin", *USERS)
-        own, listed = check(estate), check(estate, "--lists", "lists")
+        own, listed = check(estate), check(estate, "--inventory", "lists")
         reasons = collections.defaultdict(str)
         for each in listed["not-checked"] + listed["limits"]:
             reasons[each.get("rule")] += each["reason"]

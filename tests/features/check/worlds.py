@@ -141,7 +141,7 @@ class Trial:
                                        people.items() if person.is_wanted and role_of(name) != "admin"))
         estate.run("sh", COLLECT, "--credentials", "people", "--signing-keys", "signing", "--region", "us-east-1",
                    "--region", FAR_REGION, "lists", env={"XDG_STATE_HOME": estate.path("state")})
-        return self.check("--lists", "lists")
+        return self.check("--inventory", "lists")
 
     def truth(self, state, expected, with_backups=True):
         """Runs the oracle, and retries while expected(truth) reports missing operations. One success is enough."""

@@ -16,7 +16,6 @@ void check_write_csv(struct bytes *out, const struct check_result *result, bool 
 	    "subject", "label", "message", "advice", "command", "source", "reason"};
 	static const struct check_finding none = {.name = NULL};
 	const struct csv csv = {out, COLUMNS, for_terminal};
-	struct bytes command = BYTES_INIT;
 
 	csv_put_row(&csv, heads);
 	for (size_t list = 0; list < CHECK_LISTS; list++) {
@@ -24,20 +23,14 @@ void check_write_csv(struct bytes *out, const struct check_result *result, bool 
 			const struct check_row *row = &result->rows[list][i];
 			const struct check_finding *finding = row->finding ? row->finding : &none;
 
-			bytes_clear(&command);
-			if (finding->command)
-				steps_append_with_program(
-				    &command, finding->command, finding->terms.needs_session);
 			csv_put_row(
 			    &csv, (const char *const[COLUMNS]){
 				      row->is_stale ? "stale-ignore" : kinds[list], row->rule,
 				      row->finding ? severity_name(finding->severity) : NULL,
 				      row->cluster_id, row->subject, finding->label,
-				      finding->message, finding->advice, bytes_text(&command),
+				      finding->message, finding->advice, finding->command,
 				      row->finding ? check_rules[finding->rule].source : NULL,
 				      row->reason});
 		}
 	}
-	out->failed |= bytes_failed(&command);
-	bytes_done(&command);
 }

@@ -13,9 +13,8 @@
 	X(APPENDED, "message",                                                                     \
 	    bytes_append_format(&text, "%s %s", row->finding->message, row->finding->advice))      \
 	X(TEXT, "source", check_rules[row->finding->rule].source)                                  \
-	IF(row->finding->command, APPENDED, "command",                                             \
-	    steps_append_with_program(                                                             \
-		&text, row->finding->command, row->finding->terms.needs_session))                  \
+	IF(row->finding->command && !row->finding->terms.needs_session, TEXT, "command",           \
+	    row->finding->command)                                                                 \
 	X(NONEMPTY, "run-as", row->finding->terms.user)                                            \
 	IF(row->finding->terms.needs_session, TEXT, "session-command", row->finding->command)      \
 	X(NONEMPTY, "approval", row->finding->terms.approval)

@@ -12,6 +12,7 @@
 struct ignore_index_entry {
 	const char *text; /* This must be the first field, because compare_texts() sorts by it. */
 	struct check_ignore *entry;
+	bool is_path; /* True if 'text' includes the entry's cluster ID, as a directory name. */
 };
 
 /* Returns true if two cluster IDs match. An empty ID matches any cluster. */
@@ -39,7 +40,8 @@ static const char *find_ignore_reason(
 
 		for (; at < index + count && strcmp(at->text, texts[i]) == 0; at++) {
 			if (at->entry->rule != finding->rule ||
-			    !cluster_ids_match(at->entry->cluster_id, finding->cluster_id))
+			    !(at->is_path ||
+				cluster_ids_match(at->entry->cluster_id, finding->cluster_id)))
 				continue;
 			at->entry->is_used = true;
 			if (finding->severity <= at->entry->max_severity)
@@ -57,7 +59,7 @@ static void add_row(struct check_result *result, enum check_list list, struct ch
 static void add_findings(struct check_result *result)
 {
 	struct ignore_index_entry *index =
-	    pool_array(&result->report.pool, 2 * result->n_ignores, sizeof(*index));
+	    pool_array(&result->report.pool, 3 * result->n_ignores, sizeof(*index));
 	size_t count = 0;
 
 	if (!index)
@@ -65,9 +67,16 @@ static void add_findings(struct check_result *result)
 	for (size_t i = 0; i < result->n_ignores; i++) {
 		struct check_ignore *entry = &result->ignores[i];
 
-		index[count++] = (struct ignore_index_entry){entry->subject, entry};
+		index[count++] = (struct ignore_index_entry){entry->subject, entry, false};
 		if (entry->reference[0] != '\0')
-			index[count++] = (struct ignore_index_entry){entry->reference, entry};
+			index[count++] =
+			    (struct ignore_index_entry){entry->reference, entry, false};
+		/* The path of a damaged file, such as CLUSTER-ID/keys.json, looks like a prefix. */
+		if (entry->rule == RULE_DAMAGED_LIST && entry->cluster_id[0] != '\0')
+			index[count++] =
+			    (struct ignore_index_entry){pool_format(&result->report.pool, "%s/%s",
+							    entry->cluster_id, entry->subject),
+				entry, true};
 	}
 	array_sort(index, count, sizeof(*index), compare_texts);
 	for (size_t i = 0; i < result->report.n_findings; i++) {

@@ -30,6 +30,13 @@ bool check_may_be_kms_user(const struct inventory *cluster, const char *username
 	       (cluster->n_key_stores > 0 || !inventory_shows(cluster, SHOWN_KEY_STORES));
 }
 
+bool check_is_managed_by_kms(const struct inventory *cluster, const char *username)
+{
+	return check_may_be_kms_user(cluster, username) &&
+	       (cluster->n_key_stores == 0 ||
+		   strcmp(cluster->key_stores->state, "DISCONNECTED") != 0);
+}
+
 void repair_disconnect_key_store(struct checker *checker)
 {
 	const char *id = checker->cluster->key_stores->id;

@@ -70,7 +70,7 @@ static const char *find_blocker(const struct checker *checker, enum quorum_servi
 		return "No repair command is shown, because the cluster would have too few "
 		       "approvers to meet the new quorum value. First ask more admins to register "
 		       "a signing key.";
-	if (cluster->is_strict && !respects_quorum_order(cluster, service))
+	if (!respects_quorum_order(cluster, service))
 		return "No repair command is shown, because AWS would reject the new quorum value. "
 		       "Managing users (the 'user' service) can't require more approvals than "
 		       "changing quorum values (the 'quorum' service).";
@@ -86,16 +86,11 @@ static const char *find_blocker(const struct checker *checker, enum quorum_servi
  */
 static enum quorum_service choose_service(const struct checker *checker)
 {
-	enum quorum_service chosen = QUORUM_SERVICES;
-
 	for (enum quorum_service each = 0; each < QUORUM_VALUES; each++) {
-		if (checker->cluster->quorum_lower_on[each] == 0 || find_blocker(checker, each))
-			continue;
-		if (respects_quorum_order(checker->cluster, each))
+		if (checker->cluster->quorum_lower_on[each] != 0 && !find_blocker(checker, each))
 			return each;
-		chosen = chosen == QUORUM_SERVICES ? each : chosen;
 	}
-	return chosen;
+	return QUORUM_SERVICES;
 }
 
 void repair_quorum_value(struct checker *checker, enum quorum_service service)

@@ -39,8 +39,9 @@ struct visible_keys {
  * that were skipped because their attributes are unknown.
  */
 static size_t list_visible_keys(
-    const struct inventory *cluster, enum key_attribute attribute, struct visible_keys *visible)
+    const struct checker *checker, enum key_attribute attribute, struct visible_keys *visible)
 {
+	const struct inventory *cluster = checker->cluster;
 	size_t unknown = 0;
 
 	for (size_t i = 0; i < cluster->n_keys; i++) {
@@ -52,7 +53,7 @@ static size_t list_visible_keys(
 		if (key->disputed & ATTRIBUTE_BIT(attribute))
 			continue;
 		if (!check_key_is_known(key, ATTRIBUTE(CLASS) | ATTRIBUTE_BIT(attribute))) {
-			unknown += !check_key_is_hidden_by_kms(cluster, key);
+			unknown += !checker_lacks_key_list(checker, key);
 			continue;
 		}
 		if (strcmp(visible_key.name, attribute == ATTR_ID ? "0x" : "") == 0)
@@ -90,7 +91,7 @@ void rule_duplicates(struct checker *checker)
 	    checker->rule == RULE_DUPLICATE_ID ? ATTR_ID : ATTR_LABEL;
 	const struct inventory *cluster = checker->cluster;
 	struct visible_keys visible = {0};
-	const size_t unknown = list_visible_keys(cluster, attribute, &visible);
+	const size_t unknown = list_visible_keys(checker, attribute, &visible);
 	struct duplicate *duplicates =
 	    pool_array(&visible.pool, cluster->n_keys, sizeof(*duplicates));
 

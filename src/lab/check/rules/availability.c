@@ -93,7 +93,7 @@ void rule_unreachable(struct checker *checker)
 {
 	const uint64_t active = inventory_hsms(checker->cluster, HSM_ACTIVE);
 
-	if (checker->cluster->is_from_lists && !checker->cluster->has_contents)
+	if (checker->cluster->is_from_lists && !checker->cluster->has_contents && active != 0)
 		checker_note_missing(checker, checker->cluster->cluster_id,
 		    "The inventory doesn't show whether any HSM in the cluster is reachable.");
 	if (active == 0 || unreachable_hsms(checker->cluster) != active)

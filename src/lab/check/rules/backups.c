@@ -141,7 +141,7 @@ void rule_backup_age(struct checker *checker)
 	    now - (newest > cluster->created ? newest : cluster->created) <= BACKUP_AGE_MAX)
 		return;
 	if (cluster->is_from_lists && cluster->saved.saved_at == 0) {
-		checker_note_missing(checker, "origin",
+		checker_note_limit(checker,
 		    "The age of the backups can't be determined, because the inventory doesn't "
 		    "record when it was collected.");
 		return;
@@ -186,9 +186,10 @@ void rule_backup_copy(struct checker *checker)
 	if (exists(&cluster->backups.copy) || !require_backups(checker))
 		return;
 	if (cluster->is_from_lists) {
-		checker_note_missing(checker, "backup-copies",
-		    "The inventory doesn't show a backup in any other Region. However, a backup "
-		    "might exist in a Region that the inventory doesn't cover.");
+		checker_note_limit(checker,
+		    "The inventory doesn't show a backup in any other Region. If you copy backups "
+		    "to another Region, also pass that Region to the 'collect' script with "
+		    "--region.");
 		return;
 	}
 	finding_begin(checker, NULL);

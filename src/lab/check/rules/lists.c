@@ -1,8 +1,8 @@
 /* Implements the rules that detect a damaged, outdated, or incomplete inventory. */
 #include "lab/check/checker.h"
 
+#include "base/text.h"
 #include "base/time.h"
-#include "localhsm/api-kms.h"
 
 #include <string.h>
 
@@ -104,7 +104,7 @@ static void note_unlisted_users(struct checker *checker)
 
 		if (!user->is_unlisted)
 			continue;
-		if (strcmp(user->name, KMS_USER) == 0)
+		if (check_is_managed_by_kms(cluster, user->name))
 			checker_note_limit(checker,
 			    "The inventory doesn't include the keys of kmsuser. Listing "
 			    "those keys requires the password for kmsuser, which only KMS "
@@ -124,6 +124,24 @@ static void note_unlisted_users(struct checker *checker)
 	checker->rule = RULE_MISSING_LIST;
 }
 
+static const char *advice_for_missing(const struct inventory *cluster, const char *subject)
+{
+	if (inventory_user(cluster, subject) || strcmp(subject, "keys") == 0)
+		return "Run the 'collect' script again with the password of every crypto user.";
+	if (starts_with(subject, "cluster-"))
+		return "To check only a cluster that you collected, run 'localhsm check' with "
+		       "--cluster-id. Otherwise, run the 'collect' script again with a "
+		       "--cluster-id "
+		       "option for each cluster.";
+	if (strcmp(subject, "hsms") == 0)
+		return "Make sure that the client can reach every HSM, and then run the 'collect' "
+		       "script again.";
+	if (strcmp(subject, "key-stores") == 0)
+		return "Run the 'collect' script with the kms:DescribeCustomKeyStores permission.";
+	return "Run the 'collect' script with credentials that are allowed to read the missing "
+	       "data.";
+}
+
 void rule_missing_list(struct checker *checker)
 {
 	if (!checker->cluster->is_from_lists)
@@ -134,18 +152,9 @@ void rule_missing_list(struct checker *checker)
 
 		finding_begin(checker, subject);
 		say(checker, "%s", checker->missing[i].reason);
-		if (inventory_user(checker->cluster, subject) || strcmp(subject, "keys") == 0)
-			advise(checker, "Add every crypto user's password to the credentials file. "
-					"Then run the 'collect' script again.");
-		else if (strcmp(subject, "backup-copies") == 0)
-			advise(checker,
-			    "If you copy backups to another Region, run the 'collect' script again "
-			    "with an additional --region option for that Region.");
-		else if (strcmp(subject, checker->cluster->cluster_id) == 0)
-			advise(checker, "Run the 'collect' script again, and specify this cluster "
-					"with --cluster-id.");
-		else
-			advise(checker, "Run the 'collect' script with credentials that are "
-					"allowed to read the missing data.");
+		advise(checker,
+		    "%s To accept that this data wasn't checked, add the line 'missing-list %s "
+		    "REASON' to the file that you pass to --ignore.",
+		    advice_for_missing(checker->cluster, subject), subject);
 	}
 }
