@@ -113,8 +113,7 @@ def main(path):
         with tarfile.open(path, "x:xz") as archive:
             for name in SCENARIOS:
                 archive.add(top / name, name)
-    print(f"ANSWERS = {sum(len(commands) for _, commands in SCENARIOS.values())}")
-    print(f"SLOW = frozenset({json.dumps([name for name in SCENARIOS if name.startswith('killed_')])})")
+    print(f'"{pathlib.Path(path).name.removesuffix(".tar.xz")}": {sum(len(each) for _, each in SCENARIOS.values())},')
 
 
 if __name__ == "__main__":

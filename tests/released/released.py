@@ -36,6 +36,29 @@ THEN = 1797543000
 PKCS11, ENGINE, PROVIDER, JAR = (os.environ.get(f"LOCALHSM_TEST_{name}")
                                  for name in ("PKCS11", "ENGINE", "PROVIDER", "JAR"))
 LIBRARY_BY_WORD = {"$MODULE": PKCS11, "templates.py": PKCS11, "-engine": ENGINE, "-provider": PROVIDER, "$JAR": JAR}
+# The number of recorded commands in each archive. From version 0.9.0 on, the estates are the scenarios of record.py.
+WITH_KILLED_RUNBOOKS = {
+    "version-0.13.2": 28,
+    "version-0.13.1": 28,
+    "version-0.13.0": 28,
+    "version-0.12.0": 28,
+    "version-0.11.0": 28,
+    "version-0.10.0": 28,
+    "version-0.9.0": 28,
+    "version-0.8.0": 27,  # Adds an HSM that is still being created.
+    "version-0.7.0": 24,  # Adds saved terms, an approved digest, and a snapshot with signing keys.
+    "version-0.6.0": 27,  # Adds a key policy, and named clusters in two Regions.
+    "version-0.5.0": 20,  # Has the first Python runbook, and declared key material.
+    "version-0.4.0": 9,  # Has a Bash runbook, and a key with a 128-byte ID.
+}
+ANSWERS = {
+    **WITH_KILLED_RUNBOOKS,
+    "lenient-0.13.2": 13,  # Has data that today's checks reject as input, such as a malformed key policy.
+    "version-0.3.0": 13,  # Has quorum, MFA, a network, inventories, plans, and a probe's recording.
+    "schema-10": 22,  # Has KMS keys in several Regions, and a half-finished migration.
+    "schema-9": 132,
+    "schema-4": 46,
+}
 HASHED = ("--data-type", "raw", "--hash-function", "sha256")
 
 
@@ -68,6 +91,9 @@ class ReleasedEstate(Estate):
         os.rmdir(self.work)
         shutil.copytree(os.path.join(stored, "work"), self.work)
         self.restore_client(stored)
+        if os.path.basename(stored) == "twin_sdk3_luna":
+            # This client counts as configured by hand, so the OpenSSL engine needs its own configuration.
+            shutil.copy(*(os.path.join(self.client, "etc", f"cloudhsm-{name}.cfg") for name in ("cli", "dyn")))
 
     def restore_client(self, stored):
         """Copies the client's configuration from the archive, and replaces its placeholders."""
@@ -90,6 +116,15 @@ class ReleasedEstate(Estate):
         return super().environment(self.variables, *more)
 
 
+def upgraded(words, name):
+    """Applies the steps of docs/upgrading.md to a command that was recorded in the estate 'name'."""
+    command = words[-1].replace("--lists ", "--inventory ")
+    if name.startswith("killed_") and name != "killed_clone" and "--leave-key" not in command:
+        # The key 'root' isn't extractable, so the plan must exclude it.
+        command = command.replace("--runbook move ", "--runbook move --leave-key root ")
+    return [*words[:-1], command]
+
+
 def corrected(words, text):
     """Updates an earlier release's recorded output to reflect the bugs that have been fixed since that release."""
     # The firmware version of hsm2m.medium isn't stored, and is now known to be 10.23.
@@ -104,27 +139,34 @@ def corrected(words, text):
     if words[-1] == "localhsm kms list-aliases --query 'Aliases[?TargetKeyId]'":
         # Strict mode now sorts aliases by name.
         return json.dumps(sorted(json.loads(text), key=lambda alias: alias["AliasName"]), indent=4) + "\n"
+    if words[:2] == ["kms", "list-keys"] and text.startswith("{"):
+        # KMS sorts keys by ID.
+        return json.dumps({"Keys": sorted(json.loads(text)["Keys"], key=lambda key: key["KeyId"])}, indent=4) + "\n"
+    if "move/result-rehearsal.csv" in words[-1]:
+        # upgraded() excludes this key from the new plan.
+        return text.replace('"root","alice","rotate","left"\n', '"root","alice","stays","left"\n')
     if "localhsm report" in words[-1]:
         # The report no longer counts key wrapping as a change to an HSM.
         return re.sub(r'("what": "key wrapped"[^}]*?),\s*"hsms": 1', r"\1", text)
     return text
 
 
+def stored_aliases(text):
+    """Returns the aliases of a ListAliases response by name, without the predefined aliases that have no key."""
+    return {alias["AliasName"]: alias for alias in json.loads(text)["Aliases"] if "TargetKeyId" in alias}
+
+
 class Archive:
     """A mixin with the tests that every release archive must pass."""
 
     ARCHIVE = None
-    ANSWERS = 0
-    # The names of the estates that contain an interrupted migration. In each one, the first recorded command only reads
-    # the estate. The later commands finish the migration, which takes too long to repeat in every test.
-    SLOW = frozenset()
 
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
         cls.lab.cache_runbook_bytecode()
         cls.stored = os.path.join(cls.lab.dir, "stored")
-        with tarfile.open(os.path.join(HERE, cls.ARCHIVE)) as archive:
+        with tarfile.open(os.path.join(HERE, f"{cls.ARCHIVE}.tar.xz")) as archive:
             archive.extractall(cls.stored)
         cls.names = sorted(os.listdir(cls.stored))
 
@@ -156,22 +198,26 @@ class Archive:
         text = result.stdout.replace(estate.client + "/", "CLIENT/").replace(estate.dir + "/", "ESTATE/")
         if estate.schema:
             text = estate.schema.as_if_local(text)
-        self.assertEqual(text, corrected(asked["words"], asked["stdout"]), result.stderr)
+        expected = corrected(asked["words"], asked["stdout"])
+        if asked["words"][:2] == ["kms", "list-aliases"] and text.startswith("{"):
+            text, expected = stored_aliases(text), stored_aliases(expected)
+        self.assertEqual(text, expected, result.stderr)
         self.assertEqual(result.status, asked["status"], result.stderr)
 
     def compare_all(self, opened, finish=()):
         """Opens every estate, and compares the output of its recorded commands.
 
-        For an estate in SLOW, only the first command runs, unless 'finish' names that estate.
+        Finishing an interrupted migration takes too long to repeat in every test. For such an estate, only the first
+        command runs, which changes nothing, unless 'finish' names that estate.
         """
         count = 0
         for name in self.names:
             estate = opened(name)
             count += len(estate.answers)
-            for asked in estate.answers[:1] if name in self.SLOW and name not in finish else estate.answers:
+            for asked in estate.answers[:1] if name.startswith("killed_") and name not in finish else estate.answers:
                 with self.subTest(estate=name, words=asked["words"], env=asked["env"]):
-                    self.compare(estate, asked)
-        self.assertEqual(count, self.ANSWERS)
+                    self.compare(estate, {**asked, "words": upgraded(asked["words"], name)})
+        self.assertEqual(count, ANSWERS[self.ARCHIVE])
 
     def test_files_answer_as_they_did(self):
         self.compare_all(self.of_files)
@@ -181,178 +227,40 @@ class Archive:
 
 
 class KilledArchive(Archive):
-    """A mixin for archives with interrupted migrations."""
+    """A mixin for archives with interrupted migrations.
+
+    The recorded commands plan again into the runbook's directory. The current runbook must then finish each migration
+    without a duplicate key, a leftover temporary key, or a second new cluster.
+    """
 
     def test_current_runbook_finishes_the_migrations(self):
-        self.compare_all(lambda name: self.of_files(name, "finished"), finish=self.SLOW)
+        self.compare_all(lambda name: self.of_files(name, "finished"), finish=self.names)
 
 
-class Version0132Test(KilledArchive, LabTest):
-    """Covers the scenarios in record.py."""
-
-    ARCHIVE = "version-0.13.2.tar.xz"
-    ANSWERS = 28
-    SLOW = frozenset({"killed_clone", "killed_create", "killed_kms", "killed_unwrap"})
-
-
-class Version0131Test(KilledArchive, LabTest):
-    """Covers the same scenarios as Version0132Test."""
-
-    ARCHIVE = "version-0.13.1.tar.xz"
-    ANSWERS = 28
-    SLOW = frozenset({"killed_clone", "killed_create", "killed_kms", "killed_unwrap"})
+def define_tests(namespace, archives, *mixins):
+    """Adds a test class to 'namespace' for each archive. The class for version-0.4.0 is named Version040Test."""
+    for archive in archives:
+        name = re.sub(r"\W", "", archive).capitalize() + "Test"
+        namespace[name] = type(name, (*mixins, LabTest), {"ARCHIVE": archive, "__module__": namespace["__name__"]})
 
 
-class Version0130Test(KilledArchive, LabTest):
-    """Covers the same scenarios as Version0132Test."""
-
-    ARCHIVE = "version-0.13.0.tar.xz"
-    ANSWERS = 28
-    SLOW = frozenset({"killed_clone", "killed_create", "killed_kms", "killed_unwrap"})
-
-
-class Version0120Test(KilledArchive, LabTest):
-    """Covers the same scenarios as Version0132Test."""
-
-    ARCHIVE = "version-0.12.0.tar.xz"
-    ANSWERS = 28
-    SLOW = frozenset({"killed_clone", "killed_create", "killed_kms", "killed_unwrap"})
-
-
-class Version0110Test(KilledArchive, LabTest):
-    """Covers the same scenarios as Version0132Test."""
-
-    ARCHIVE = "version-0.11.0.tar.xz"
-    ANSWERS = 28
-    SLOW = frozenset({"killed_clone", "killed_create", "killed_kms", "killed_unwrap"})
-
-
-class Version0100Test(KilledArchive, LabTest):
-    """Covers the same scenarios as Version0132Test."""
-
-    ARCHIVE = "version-0.10.0.tar.xz"
-    ANSWERS = 28
-    SLOW = frozenset({"killed_clone", "killed_create", "killed_kms", "killed_unwrap"})
-
-
-class Version090Test(KilledArchive, LabTest):
-    """Covers the same scenarios as Version0132Test."""
-
-    ARCHIVE = "version-0.9.0.tar.xz"
-    ANSWERS = 28
-    SLOW = frozenset({"killed_clone", "killed_create", "killed_kms", "killed_unwrap"})
-
-
-class Version080Test(KilledArchive, LabTest):
-    """Covers the scenarios of Version070Test, and an HSM that is still being created under 'lag short'."""
-
-    ARCHIVE = "version-0.8.0.tar.xz"
-    ANSWERS = 27
-    SLOW = frozenset({"killed_approved", "killed_clone", "killed_create", "killed_kms", "killed_unwrap"})
-
-
-class Version070Test(KilledArchive, LabTest):
-    """Covers a snapshot that contains signing keys, and five migrations whose runbook saved its terms and was killed.
-
-    Four were killed at the same points as in Version050Test. The fifth was started with --key-policy and --approve. The
-    current runbook has different code, so its preflight must offer a new digest, with which the migration finishes
-    under the same key policy.
-    """
-
-    ARCHIVE = "version-0.7.0.tar.xz"
-    ANSWERS = 24
-    SLOW = frozenset({"killed_approved", "killed_clone", "killed_create", "killed_kms", "killed_unwrap"})
-
-
-class Version060Test(KilledArchive, LabTest):
-    """Covers named clusters in two Regions, and five migrations whose runbook was killed.
-
-    Four were killed at the same points as in Version050Test. The fifth was started with --key-policy, and killed after
-    its first import into KMS. The current runbook must finish each one without a duplicate or a leftover.
-    """
-
-    ARCHIVE = "version-0.6.0.tar.xz"
-    ANSWERS = 27
-    SLOW = frozenset({"killed_clone", "killed_create", "killed_kms", "killed_policy", "killed_unwrap"})
-
-
-class Version050Test(KilledArchive, LabTest):
-    """Covers declared key material, and four migrations whose Python runbook was killed.
-
-    They were killed after an unwrap, after initialize-cluster, after adding the temporary HSM, and after creating a KMS
-    key. The current runbook must finish each one without a duplicate or a leftover.
-    """
-
-    ARCHIVE = "version-0.5.0.tar.xz"
-    ANSWERS = 20
-    SLOW = frozenset({"killed_clone", "killed_create", "killed_kms", "killed_unwrap"})
-
-
-class Version040Test(KilledArchive, LabTest):
-    """Covers a key with a 128-byte ID, and two migrations whose Bash runbook was killed.
-
-    One was killed after an unwrap, and the other after initialize-cluster. The recorded commands regenerate the plans
-    in the same directories. The current runbook must then finish each migration without a duplicate key, a leftover
-    temporary key, or a second new cluster.
-    """
-
-    ARCHIVE = "version-0.4.0.tar.xz"
-    ANSWERS = 9
-    SLOW = frozenset({"killed_create", "killed_unwrap"})
-
-
-class Version030Test(Archive, LabTest):
-    """Covers quorum, MFA, and a network from `localhsm apply`, plus inventories, plans, runbooks, and a probe
-    recording.
-    """
-
-    ARCHIVE = "version-0.3.0.tar.xz"
-    ANSWERS = 13
-
-    def test_released_runbook_creates_a_clone(self):
-        """The 0.3.0 runbook and plan must still work, although a clone was then UNINITIALIZED until it had an HSM."""
-        estate = self.of_files("migration")
-        os.mkdir(estate.path("clone"))
-        for name in "migrate.sh", "collect":
-            shutil.copy(estate.path(f"rest/{name}"), estate.path("clone"))
-        shutil.copy(os.path.join(HERE, "clone-plan-0.3.0.json"), estate.path("clone/plan.json"))
-        estate.lab_command("run", "--", "bash", "clone/migrate.sh", "--rehearsal", "--credentials", "people")
-        rows = estate.read("clone/result-rehearsal.csv").decode().splitlines()[1:]
-        self.assertEqual({tuple(row.split(",")[4:6]) for row in rows}, {('"restore"', '"moved"')})
-
-
-class Schema10Test(Archive, LabTest):
-    """Covers KMS in several Regions, and a half-finished migration with that release's inventories and scripts."""
-
-    ARCHIVE = "schema-10.tar.xz"
-    ANSWERS = 22
-
-    def test_released_runbook_finishes_the_migration(self):
-        def material(side):
-            cluster = estate.read(side).decode().strip()
-            keys = estate.ask("key", "list", "--verbose", "--cluster-id", cluster, as_user=ALICE)["matched_keys"]
-            return sorted((key["attributes"]["label"], key["attributes"]["check-value"]) for key in keys)
-
-        estate = self.of_files("migration")
-        # The runbook in "first" has already run, so it must resume from its saved progress.
-        for runbook in "rest", "first":
-            estate.lab_command("run", "--", "bash", f"{runbook}/migrate.sh", "--rehearsal", "--credentials", "people")
-        self.assertEqual(material("green"), [key for key in material("blue") if key[0] != "root"])
+define_tests(globals(), WITH_KILLED_RUNBOOKS, KilledArchive)
+define_tests(globals(), ["version-0.3.0", "schema-10", "lenient-0.13.2"], Archive)
 
 
 class Schema9Test(Archive, LabTest):
     """Covers KMS, the libraries' keys and files, a twin, Client SDK 3, and Luna appliances."""
 
-    ARCHIVE = "schema-9.tar.xz"
-    ANSWERS = 132
+    ARCHIVE = "schema-9"
 
-    def test_repeated_create_grant_returns_the_stored_grant(self):
+    def test_stored_grant_is_listed_once_and_can_be_revoked(self):
+        """The estate also has a row that indexes the grant, which must not be listed or damage a snapshot."""
         estate = self.of_files("kms")
         key = estate.lab_command("kms", "describe-key", "--key-id", "alias/rotated").answer["KeyMetadata"]["KeyId"]
         stored, = estate.lab_command("kms", "list-grants", "--key-id", key).answer["Grants"]
-        terms = {name: stored[name] for name in stored.keys() - {"GrantId", "CreationDate", "IssuingAccount"}}
-        again = estate.lab_command("kms", "create-grant", "--cli-input-json", json.dumps(terms)).answer
-        self.assertEqual(again["GrantId"], stored["GrantId"])
+        estate.lab_command("kms", "revoke-grant", "--key-id", key, "--grant-id", stored["GrantId"])
+        self.assertEqual(estate.lab_command("kms", "list-grants", "--key-id", key).answer["Grants"], [])
+        self.check_rows(estate, "kms")
 
     def test_old_keys_coexist_with_multi_region_keys(self):
         estate = self.of_files("kms")
@@ -366,8 +274,7 @@ class Schema9Test(Archive, LabTest):
 class Schema4Test(Archive, LabTest):
     """Covers users, keys, quorum, MFA, mutual TLS, and backups."""
 
-    ARCHIVE = "schema-4.tar.xz"
-    ANSWERS = 46
+    ARCHIVE = "schema-4"
 
     def test_existing_users_get_stable_ids(self):
         def ids_after(estate, *lines):

@@ -55,7 +55,7 @@ class Shared(released.Archive):
         return estate
 
     def compare_all(self, opened, finish=()):
-        super().compare_all(opened, self.SLOW if FULL_SIZE else finish)
+        super().compare_all(opened, self.names if FULL_SIZE else finish)
 
     def test_files_answer_as_they_did(self):
         self.compare_all(self.of_shared_files)
@@ -75,7 +75,7 @@ class Dumped(Shared):
     The dumps already open every estate on PostgreSQL, so the cases that move the estates there are exhaustive.
     """
 
-    # The SLOW estates whose migrations are always finished from their dumps.
+    # The estates whose interrupted migrations are always finished from their dumps.
     FINISH = ()
 
     def of_dump(self, name):
@@ -104,10 +104,7 @@ class Dumped(Shared):
         self.compare_all(self.of_dump, self.FINISH)
 
 
-class Version060Test(Dumped, lab.LabTest):
-    ARCHIVE, ANSWERS = released.Version060Test.ARCHIVE, released.Version060Test.ANSWERS
-    SLOW = released.Version060Test.SLOW
-
+class DumpedOnly(Dumped):
     def share(self, estate):
         """By default, only the dumps are tested, because the other archives already share estates of this schema."""
         if not FULL_SIZE:
@@ -115,54 +112,8 @@ class Version060Test(Dumped, lab.LabTest):
         return super().share(estate)
 
 
-class Version070Test(Version060Test):
-    ARCHIVE, ANSWERS = released.Version070Test.ARCHIVE, released.Version070Test.ANSWERS
-    SLOW = released.Version070Test.SLOW
-
-
-class Version080Test(Version060Test):
-    ARCHIVE, ANSWERS = released.Version080Test.ARCHIVE, released.Version080Test.ANSWERS
-    SLOW = released.Version080Test.SLOW
-
-
-class Version090Test(Version060Test):
-    ARCHIVE, ANSWERS = released.Version090Test.ARCHIVE, released.Version090Test.ANSWERS
-    SLOW = released.Version090Test.SLOW
-
-
-class Version0100Test(Version060Test):
-    ARCHIVE, ANSWERS = released.Version0100Test.ARCHIVE, released.Version0100Test.ANSWERS
-    SLOW = released.Version0100Test.SLOW
-
-
-class Version0110Test(Version060Test):
-    ARCHIVE, ANSWERS = released.Version0110Test.ARCHIVE, released.Version0110Test.ANSWERS
-    SLOW = released.Version0110Test.SLOW
-
-
-class Version0120Test(Version060Test):
-    ARCHIVE, ANSWERS = released.Version0120Test.ARCHIVE, released.Version0120Test.ANSWERS
-    SLOW = released.Version0120Test.SLOW
-
-
-class Version0130Test(Version060Test):
-    ARCHIVE, ANSWERS = released.Version0130Test.ARCHIVE, released.Version0130Test.ANSWERS
-    SLOW = released.Version0130Test.SLOW
-
-
-class Version0131Test(Version060Test):
-    ARCHIVE, ANSWERS = released.Version0131Test.ARCHIVE, released.Version0131Test.ANSWERS
-    SLOW = released.Version0131Test.SLOW
-
-
-class Version0132Test(Version060Test):
-    ARCHIVE, ANSWERS = released.Version0132Test.ARCHIVE, released.Version0132Test.ANSWERS
-    SLOW = released.Version0132Test.SLOW
-
-
 class Version050Test(Dumped, lab.LabTest):
-    ARCHIVE, ANSWERS = released.Version050Test.ARCHIVE, released.Version050Test.ANSWERS
-    SLOW = released.Version050Test.SLOW
+    ARCHIVE = "version-0.5.0"
     FINISH = ("killed_unwrap",)
 
     def of_way_back(self, name):
@@ -174,26 +125,11 @@ class Version050Test(Dumped, lab.LabTest):
         return estate
 
 
-class Version040Test(Dumped, lab.LabTest):
-    ARCHIVE, ANSWERS = released.Version040Test.ARCHIVE, released.Version040Test.ANSWERS
-    SLOW = released.Version040Test.SLOW
-
-
-class Version030Test(Dumped, lab.LabTest):
-    ARCHIVE, ANSWERS = released.Version030Test.ARCHIVE, released.Version030Test.ANSWERS
-
-
-class Schema10Test(Dumped, lab.LabTest):
-    ARCHIVE, ANSWERS = released.Schema10Test.ARCHIVE, released.Schema10Test.ANSWERS
-
-
-class Schema9Test(Shared, lab.LabTest):
-    ARCHIVE, ANSWERS = released.Schema9Test.ARCHIVE, released.Schema9Test.ANSWERS
-
-
-class Schema4Test(Shared, lab.LabTest):
-    ARCHIVE, ANSWERS = released.Schema4Test.ARCHIVE, released.Schema4Test.ANSWERS
-
+released.define_tests(globals(), sorted(released.WITH_KILLED_RUNBOOKS.keys() - {"version-0.5.0", "version-0.4.0"}),
+                      DumpedOnly)
+released.define_tests(globals(), ["lenient-0.13.2"], DumpedOnly)
+released.define_tests(globals(), ["version-0.4.0", "version-0.3.0", "schema-10"], Dumped)
+released.define_tests(globals(), ["schema-9", "schema-4"], Shared)
 
 if __name__ == "__main__":
     lab.main()
