@@ -219,8 +219,7 @@ enum task_kind {
 	TASK_BACKUP_PURGED,
 	TASK_KMS_KEY, /* Runs a KMS key's timed events, such as deletion and rotation. */
 	/*
-	 * The next two tasks do nothing, but mark a state for as long as they exist. Earlier
-	 * releases ignore them, and remove them when they are due.
+	 * The next two tasks do nothing, but mark a state for as long as they exist.
 	 */
 	TASK_KEY_STORE_READY,    /* A custom key store is CONNECTING or DISCONNECTING. */
 	TASK_KMS_KEY_PROPAGATED, /* Requests miss a new KMS key (GUESS_KMS_CONSISTENCY). */
