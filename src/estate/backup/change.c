@@ -16,8 +16,12 @@ static int check_arn(struct estate *estate, const char *text, struct error *err)
 	bool is_own = false;
 	int rc;
 
-	if (!arn_parse(text, &arn) || !arn_is_in_region(&arn, arn.region))
+	if (!arn_parse(text, &arn))
 		return error_raisef(err, ERR_API_NOT_FOUND, "Backup '%s' does not exist.", text);
+	if (!arn_is_in_region(&arn, arn.region)) {
+		error_raisef(err, ERR_API_NOT_FOUND, "Backup '%s' does not exist.", text);
+		return arn_advise_partition(&arn, err);
+	}
 	rc = store_account_is_own(estate->store, arn.account, &is_own, err);
 	if (rc == 0 && !is_own)
 		return error_raisef(err, ERR_API_ACCESS_DENIED,
