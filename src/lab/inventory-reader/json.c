@@ -1,6 +1,7 @@
 /* Reads JSON fields whose formats vary between versions of cloudhsm-cli and the AWS CLI. */
 #include "lab/inventory-reader/private.h"
 
+#include "base/time-zone.h"
 #include "base/time.h"
 #include "json/json.h"
 
@@ -8,7 +9,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include <time.h>
 
 /*
  * A timestamp this large must be in milliseconds, because in seconds it would be after the year
@@ -81,23 +81,6 @@ static int64_t from_epoch(double number)
 	return from_seconds(number < MILLISECONDS_MIN ? number : number / 1000);
 }
 
-/* Reads what follows the time of day: nothing, "Z", "UTC", "GMT", or a numeric offset from UTC. */
-static bool read_zone(const char *text, int64_t *offset)
-{
-	static const char *const utc[] = {"", "Z", "UTC", "GMT"};
-	struct tm zone = {0};
-	const char *rest;
-
-	*offset = 0;
-	text = reader_skip_blanks(text);
-	if (text_is_among_any_case(text, utc, ARRAY_LENGTH(utc)))
-		return true;
-	rest = strptime(text, "%z", &zone);
-	*offset = zone.tm_gmtoff * USEC_PER_SEC;
-	/* Go prints the name of the time zone after the offset. */
-	return rest && (*rest == '\0' || *rest == ' ');
-}
-
 /*
  * Adds the fractional seconds and the time zone offset in 'rest' to a parsed time. Returns 0 if
  * they are invalid.
@@ -112,7 +95,9 @@ static int64_t finish_time(int64_t time, const char *rest)
 			time += (*rest - '0') * unit;
 		}
 	}
-	return read_zone(rest, &offset) && time > offset ? time - offset : 0;
+	rest = time_zone_parse(rest, &offset);
+	/* Go prints the name of the time zone after the offset. */
+	return rest && (*rest == '\0' || *rest == ' ') && time > offset ? time - offset : 0;
 }
 
 /*
