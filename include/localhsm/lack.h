@@ -118,7 +118,7 @@ struct copy_logger {
 	 * 'warning' is the message to log. It is NULL if the copy lacks nothing, in which case the
 	 * callback should warn that AWS might copy an outdated HSM.
 	 */
-	void (*log)(void *context, enum copy_kind kind, const char *warning);
+	void (*log)(void *context, const char *warning);
 };
 void estate_set_copy_logger(struct estate *estate, const struct copy_logger *logger);
 

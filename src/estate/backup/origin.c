@@ -104,7 +104,7 @@ static void log_copy(struct estate *estate, enum copy_kind kind, const char *clu
 	struct bytes warning = BYTES_INIT;
 
 	if (origin->lacks.count == 0 && !estate_is_strict(estate)) {
-		logger->log(logger->context, kind, NULL);
+		logger->log(logger->context, NULL);
 		return;
 	}
 	bytes_append_format(&warning, "%s of %s ", subjects[kind], cluster_id);
@@ -115,7 +115,7 @@ static void log_copy(struct estate *estate, enum copy_kind kind, const char *clu
 	else
 		write_lacks(origin, &warning);
 	if (!bytes_failed(&warning))
-		logger->log(logger->context, kind, bytes_text(&warning));
+		logger->log(logger->context, bytes_text(&warning));
 	bytes_done(&warning);
 }
 
