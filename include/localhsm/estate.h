@@ -428,7 +428,6 @@ MUST_CHECK int estate_complete(struct estate *estate, enum estate_resource resou
  * Changes a simulator setting. Returns ERR_LAB if the name or the value is invalid. The settings
  * and their values are:
  * - password-cost: standard or fast
- * - allow-hsm1: true or false
  * - lag: short, none, or realistic. Changing 'short' to 'none' finishes the pending operations.
  * - logs: full or changes
  * - sdk3-dialect: early or late

@@ -23,7 +23,6 @@ struct setting {
 };
 static const struct setting settings[] = {
     {.name = "password-cost", .words = {"standard", "fast"}},
-    {.name = "allow-hsm1", .words = {"true", "false"}},
     {.name = "lag", .words = {"short", "none", "realistic"}},
     {.name = "logs", .words = {"full", "changes"}},
     {.name = "sdk3-dialect", .words = {"early", "late"}},

@@ -323,8 +323,12 @@ def recipe_bare(estate, hsm_type="hsm2m.medium"):
     """An estate with a cluster that was just created: no HSM, nothing initialised."""
     fast(estate)
     subnets = "subnet-0000000000000001a"
+    if hsm_type == "hsm1.medium":
+        estate.lab_command("clock", "set", "--time", "2025-03-01T00:00:00Z")  # AWS still created that type.
     answer = estate.run("localhsm", "cloudhsmv2", "create-cluster", "--hsm-type", hsm_type,
                         "--mode", "FIPS", "--subnet-ids", subnets, check=True).answer
+    if hsm_type == "hsm1.medium":
+        estate.lab_command("clock", "reset")
     estate.clusters["source"] = answer["Cluster"]["ClusterId"]
 
 
@@ -334,7 +338,7 @@ def recipe_signed(estate, *hsm_type):
     cluster = estate.clusters["source"]
     estate.shell(f"""
         set -e
-        localhsm cloudhsmv2 create-hsm --cluster-id {cluster} --availability-zone {estate.zone()}
+        localhsm cloudhsmv2 create-hsm --cluster-id {cluster} --availability-zone {estate.zone()} --ip-address 10.0.1.4
         localhsm cloudhsmv2 describe-clusters --filters clusterIds={cluster} --output text \\
             --query 'Clusters[].Certificates.ClusterCsr' > cluster.csr
         openssl req -new -x509 -newkey rsa:2048 -nodes -days 3652 -keyout customerCA.key \\

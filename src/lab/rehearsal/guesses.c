@@ -65,7 +65,7 @@ static struct journal_line warning_from_id(int id, bool of_leniencies)
 
 /*
  * Parses a warning that isn't a known name. A journal can contain a warning's full text, or the
- * name of a leniency that this version doesn't have.
+ * name of a guess or leniency that this version doesn't have.
  */
 static void read_stored_text(
     const char *text, size_t len, bool of_leniencies, struct journal_line *line)
@@ -78,11 +78,14 @@ static void read_stored_text(
 		return;
 	line->text = is_leniency ? text + mark : text;
 	line->len = is_leniency ? len - mark : len;
-	if (!is_leniency || strspn(line->text, NAME_CHARACTERS) != line->len)
+	if (line->len == 0 || strspn(line->text, NAME_CHARACTERS) != line->len)
 		return;
 	(void)snprintf(line->sentence, sizeof(line->sentence),
-	    "Another version of localhsm accepted a request that AWS rejects or might reject, and "
-	    "recorded it as %.*s.",
+	    is_leniency
+		? "Another version of localhsm accepted a request that AWS rejects or might "
+		  "reject, and recorded it as %.*s."
+		: "Another version of localhsm relied on a guess about AWS, and recorded "
+		  "it as %.*s.",
 	    (int)line->len, line->text);
 	line->text = line->sentence;
 	line->len = strlen(line->sentence);

@@ -148,9 +148,6 @@ TRIGGERS = {
                "--destination-region eu-west-1"),
     "KMS_CONSISTENCY": ("keys", "localhsm kms list-keys",
                         "localhsm kms describe-key --key-id $(localhsm kms create-key | jq -r .KeyMetadata.KeyId)"),
-    "BACKUP_OF_ONE": ("hsm1", "localhsm set strict on; fault_on_one lost-write; "
-                      "admin user create --username carol --role crypto-user --password $P; localhsm fault clear; "
-                      "add_hsm", "migrate hsm2m.medium; cloudhsm-cli user list"),
     "BACKUP_SOURCE": ("keys", "localhsm set strict on; add_hsm; fault_on_one lost-write; aes lost; "
                       "localhsm fault clear", "add_hsm; alice key list --verbose --filter attr.label=lost; "
                       "localhsm up --source-backup-id $(newest_backup) >clone; "
@@ -340,7 +337,6 @@ OTHER_ANSWERS = {
     "SESSION_ANSWERS": (r'(?s)^0 bytes before the end.*"users"',),
     "ONE_WORD": (SUCCEEDS,),
     "SDK3_ROLLBACK": ("^hsm2m.medium$", "localhsm cloudhsmv2 describe-clusters | jq -r '.Clusters[0].HsmType'"),
-    "BACKUP_OF_ONE": ('"username": "carol"',),
     "BACKUP_SOURCE": (r'(?s)"total_key_count": 1.*"total_key_count": 1',),
     "DELAYS": ("CREATE_IN_PROGRESS\nLATE", "localhsm clock advance --by 61s; "
                "localhsm cloudhsmv2 describe-backups --region eu-west-1 | jq -r '.Backups[0].BackupState'; echo LATE"),
