@@ -68,7 +68,7 @@ static const struct advice replacements[] = {
 	       "cloudhsm-cli key set-attribute."},
     {ERR_KEY_NOT_OWNER,
 	"Log in as the key's owner. Other users can use a shared key, but can't change, wrap, or "
-	"destroy it."},
+	"destroy it, or derive keys from it."},
     {ERR_KEY_LABEL, "Use a label of that length.", "Set CKA_LABEL to text of that length"},
     {ERR_KEY_NOT_DESTROYABLE,
 	"Create the key with the attribute 'destroyable' set to true. For a token key, you can "
