@@ -1,8 +1,4 @@
-"""Initializes and activates a new cluster that isn't a clone, and creates its certificate authority (CA) if necessary.
-
-Initialization can't be undone, and no client can connect without the CA certificate. The CA is therefore flushed to
-disk first. It is stored outside of DIR/state, which the operator may delete.
-"""
+"""Initializes a new cluster that isn't a clone with the operator's certificate authority (CA), and activates it."""
 
 from __future__ import annotations
 
@@ -22,6 +18,7 @@ from .ledger import CLUSTER
 from .options import Options
 from .report import Level, Report
 from .signing import Signer
+from .text import shell_command
 from .users import Users
 from .waiting import Waiter
 
@@ -32,40 +29,67 @@ PASSWORD_OWNER = "activated-as"  # A saved record of the name of the admin whose
 UNACTIVATED_STATES = ("", "CREATE_IN_PROGRESS", "UNINITIALIZED", "INITIALIZE_IN_PROGRESS", "INITIALIZED")
 
 
-def is_complete_pem(path: Path) -> bool:
-    return bool(re.search("-----END [A-Z ]+-----", read_possibly_truncated(path)))
-
-
 def is_initialized(cluster: Cluster) -> bool:
     return cluster.description.state not in ("", "CREATE_IN_PROGRESS", "UNINITIALIZED")
 
 
 class CertificateAuthority:
-    def __init__(self, runbook_directory: Path, state_directory: Path, options: Options, host: Host, signer: Signer,
-                 report: Report) -> None:
-        self._directory = runbook_directory / f"ca-{options.mode}"
+    def __init__(self, runbook_directory: Path, options: Options, host: Host, signer: Signer, report: Report) -> None:
+        # Releases before 0.14.0 created a CA in this directory, and a cluster that they initialized depends on it.
+        saved = runbook_directory / f"ca-{options.mode}"
+        self._saved_certificate, self._saved_key = saved / "customerCA.crt", saved / "customerCA.key"
         self._identity_directory = runbook_directory / f"identity-{options.mode}"
-        self.certificate = options.ca_cert or self._directory / "customerCA.crt"
-        self.key = options.ca_key or self._directory / "customerCA.key"
-        self._drafts = state_directory
+        self.certificate = options.ca_cert  # A copy of --ca-cert that never contains a private key (kept_options.py).
         self._options = options
         self._host = host
         self._signer = signer
         self._report = report
 
-    def check_given_files(self) -> None:
+    def check(self, cluster: Cluster) -> Path | None:
+        """Runs the preflight checks. Returns the CA certificate, or None if only the client configuration has it."""
+        certificate = self.certificate
+        if self._saved_key.exists():
+            self._report.note(f"The file {self._saved_key} contains a CA's unencrypted private key. Move it to secure "
+                              "storage before you copy this directory anywhere, and don't lose it.")
+        if certificate and (self._options.ca_key or not is_initialized(cluster)):  # Later, the key belongs in a safe.
+            self._check_given_files()
+        elif not is_initialized(cluster):
+            self._report.finding(Level.STOP, "The new cluster needs a certificate authority (CA) to sign its "
+                                 "certificate. Pass the CA's certificate with --ca-cert, and its private key with "
+                                 f"--ca-key. {self._advise_creation()}")
+        elif not certificate and certificates_in(read_possibly_truncated(self._saved_certificate)):
+            return self._saved_certificate
+        elif not certificate and not cluster.configuration():
+            self._report.finding(Level.STOP, f"The client can't connect to cluster {cluster.id} without the "
+                                 "certificate of the CA that initialized it. Pass that certificate with --ca-cert.")
+        return certificate
+
+    def _advise_creation(self) -> str:
+        if self._saved_key.exists() and self._saved_certificate.exists():
+            return "To use the CA that an earlier run created, pass these options:\n    " + shell_command(
+                ["--ca-cert", str(self._saved_certificate), "--ca-key", str(self._saved_key)])
+        if self._options.mode == "rehearsal":
+            name, key_options = "rehearsal-ca", "rsa:2048 -nodes"
+            advice = "Don't sign a simulated cluster with your real CA. To create a disposable CA, run:"
+        else:
+            name, key_options = "new-cluster-ca", "rsa:4096"
+            advice = ("If you have no CA, run this command outside of the runbook's directory. It asks for a "
+                      "passphrase that encrypts the key. Keep both files, because every client needs the certificate.")
+        return (f"{advice}\n    openssl req -x509 -newkey {key_options} -sha256 -days {VALID_DAYS} -subj /CN={name} "
+                f"-keyout {name}.key -out {name}.crt")
+
+    def _check_given_files(self) -> None:
         """Without this check, a wrong file would be noticed only after the cluster and its first HSM were created."""
-        if not self._options.ca_cert:
-            return
-        if not self._options.ca_key:
+        certificate, key = str(self.certificate), self._options.ca_key
+        if not key:
             raise UsageError("--ca-cert requires --ca-key, because the runbook needs the CA's private key to sign the "
                              "new cluster's certificate. The key is never saved, so pass it to each run until the "
                              "cluster is initialized.")
         option = "--ca-key"
         try:
-            from_key = self._signer.public_key(self.key)
+            from_key = self._signer.public_key(key)
             option = "--ca-cert"
-            from_certificate = self._host.output("openssl", "x509", "-in", str(self.certificate), "-noout", "-pubkey")
+            from_certificate = self._host.output("openssl", "x509", "-in", certificate, "-noout", "-pubkey")
         except Failure as failure:
             self._report.finding(Level.STOP, f"Can't read the file that you passed to {option}. {failure}")
             return
@@ -76,72 +100,11 @@ class CertificateAuthority:
         # OpenSSL would treat a certificate that has the CA's own subject as self-signed, and reject it.
         subject = f"/CN=Test {secrets.token_hex(8)}"
         try:
-            request = self._signer.openssl(self.key, "req", "-new", "-key", str(self.key), "-subj", subject)
-            self._host.output("openssl", "verify", "-CAfile", str(self.certificate), str(self._issue(request)))
+            request = self._signer.openssl(key, "req", "-new", "-key", str(key), "-subj", subject)
+            self._host.output("openssl", "verify", "-CAfile", certificate, str(self._issue(request)))
         except Failure as failure:
             self._report.finding(Level.STOP, f"The CA in --ca-cert can't issue a valid certificate. {failure} Specify "
                                  "a self-signed CA certificate that hasn't expired.")
-
-    def provide(self, cluster: Cluster) -> Path | None:
-        """Creates or repairs the CA. Returns its certificate, or None if an earlier run used another CA."""
-        if self._options.ca_cert:
-            return self.certificate
-        if is_initialized(cluster) and not self.certificate.exists():
-            return None
-        if self._options.dry_run:
-            self._report.say(f"Create a certificate authority (CA) in the directory {self._directory}, if it doesn't "
-                             "already contain one.")
-            return self.certificate
-        self._report.note(f"The new cluster's CA is in {self._directory}. Every client needs customerCA.crt. The "
-                          "private key customerCA.key isn't encrypted. Move it to secure storage before you copy this "
-                          "directory anywhere, and don't lose it.")
-        try:
-            if not is_initialized(cluster):
-                self._provide_key()
-            elif not is_complete_pem(self.key) and not is_complete_pem(self.certificate):
-                self._report_lost_ca(cluster)
-                return None
-            elif self.key.exists() and not is_complete_pem(self.key):
-                self._report.note(f"The CA's private key {self.key} is damaged. The cluster works without that key, "
-                                  "but you can't use it to issue certificates.")
-            # A new certificate with the same key and name also validates an existing cluster certificate.
-            if not is_complete_pem(self.certificate):
-                self._create(self.certificate, "ca.crt", ["req", "-x509", "-new", "-key", str(self.key), "-sha256",
-                                                          "-days", VALID_DAYS, "-subj", "/CN=CloudHSM customer CA"])
-        except (Failure, OSError) as error:
-            raise Fatal(f"Can't create a CA in {self._directory}. {error}") from None
-        return self.certificate
-
-    def _provide_key(self) -> None:
-        if is_complete_pem(self.key):
-            return
-        if not self.key.exists() and is_complete_pem(self.certificate):
-            raise Failure("The CA directory contains a certificate, but the private key is missing. Restore "
-                          "customerCA.key to that directory. To have the next run create a new CA instead, rename the "
-                          "directory.")
-        for path in self.key, self.certificate:  # A crash left these files, and this cluster doesn't use them yet.
-            if path.exists():
-                path.rename(path.with_name(f"{path.name}.damaged-{secrets.token_hex(4)}"))
-        self._create(self.key, "ca.key", ["genrsa"], str(self._options.rsa_bits))
-
-    def _create(self, path: Path, draft_name: str, command: list[str], *operands: str) -> None:
-        draft = self._drafts / draft_name
-        make_directory(self._directory)
-        self._host.output("openssl", *command, "-out", str(draft), *operands)
-        flush(draft)
-        draft.replace(path)
-        flush(self._directory)
-
-    def _report_lost_ca(self, cluster: Cluster) -> None:
-        problem = (f"The CA files in {self._directory} are damaged. Cluster {cluster.id} depends on that CA, which "
-                   "signed the cluster's certificate.")
-        configuration = cluster.configuration()
-        if not configuration:
-            raise Fatal(f"{problem} No client can connect without the CA certificate. Restore the CA files from a "
-                        f"backup. If you have no backup, delete cluster {cluster.id}, and the next run will create a "
-                        "new cluster.")
-        self._report.note(f"{problem} Don't delete the file {configuration.ca_file}, because it may be the only intact "
-                          "copy of the CA certificate.")
 
     def save_identity_certificates(self, cluster: Cluster) -> None:
         """Uses the file names of "Verify the identity of your cluster's HSM" in the AWS CloudHSM User Guide."""
@@ -157,18 +120,20 @@ class CertificateAuthority:
     def sign(self, request: str) -> Path:
         """Signs a cluster's certificate signing request, and returns the certificate file."""
         if self._options.dry_run:
-            self._report.say(f"Sign the cluster's certificate signing request with the CA's private key {self.key}.")
+            self._report.say("Sign the cluster's certificate signing request with the CA's private key "
+                             f"{self._options.ca_key}.")
             return self._host.scratch / "cluster.crt"
-        for path in self.key, self.certificate:  # The operator or an earlier version may have just written them.
-            with contextlib.suppress(OSError):
-                flush(path)
         return self._issue(request)
 
     def _issue(self, request: str) -> Path:
+        key = self._options.ca_key
+        assert key  # The preflight requires the key for a cluster that isn't initialized.
+        with contextlib.suppress(OSError):
+            flush(key)  # The operator may have just created the key, and an initialization can't be undone.
         request_file, certificate = self._host.scratch / "cluster.csr", self._host.scratch / "cluster.crt"
         request_file.write_text(request)
-        self._signer.openssl(self.key, "x509", "-req", "-in", str(request_file), "-CA", str(self.certificate),
-                             "-CAkey", str(self.key), "-sha256", "-days", VALID_DAYS,
+        self._signer.openssl(key, "x509", "-req", "-in", str(request_file), "-CA", str(self.certificate),
+                             "-CAkey", str(key), "-sha256", "-days", VALID_DAYS,
                              "-set_serial", f"0x{secrets.token_hex(16)}", "-out", str(certificate))
         return certificate
 
@@ -181,10 +146,8 @@ def initialize(cluster: Cluster, authority: CertificateAuthority, aws: Aws, wait
                            lambda: cluster.describe().identity_certificates == identity and not is_initialized(cluster))
     try:
         certificate = authority.sign(dict(identity).get("ClusterCsr", ""))
-        anchor = certificate.with_name("trust-anchor.crt")
-        anchor.write_text("".join(certificates_in(read_possibly_truncated(authority.certificate))))
         aws.change(cluster.region, "cloudhsmv2", "initialize-cluster", "--cluster-id", cluster.id,
-                   "--signed-cert", f"file://{certificate}", "--trust-anchor", f"file://{anchor}",
+                   "--signed-cert", f"file://{certificate}", "--trust-anchor", f"file://{authority.certificate}",
                    only_if=only_if)
     except Failure as failure:
         raise Fatal(f"Can't initialize {cluster.id}. {failure}") from None

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import abc
 import contextlib
-from typing import Collection, Sequence
+from typing import Collection, Mapping, Sequence
 
 from .cluster import Cluster
 from .cluster_checks import check_is_ready, check_type_and_mode, describe_cluster
@@ -14,11 +14,13 @@ from .copying import CopyingRoute
 from .destination_checks import DestinationCheck
 from .earlier_copies import EarlierCopyCheck
 from .errors import Failure, Fatal, UsageError
+from .keys import Key
 from .labels import check_labels
 from .new_cluster import CREATION_COMMANDS, NewCluster, Quotas, find_created_cluster, record_cluster_id
 from .password_commands import PasswordCommands
+from .plan import PlannedKey
 from .preflight import check_read_permission
-from .protection import compare_mtls, report_lower_quorum_values, report_missing_mfa
+from .protection import ProtectionCheck
 from .report import STDERR, Level
 from .results import Row
 from .route import Setup
@@ -176,6 +178,24 @@ class ClusterRoute(CopyingRoute):
         self.destination_check.check_shared_users()
         self.client_setup.check_ca_has_signed(self.destination, is_connected=True)
 
+    def _earlier_copy_check(self, source_keys: Mapping[str, Key],
+                            destination_keys: Mapping[str, Key]) -> EarlierCopyCheck:
+        originals = {reference: key for reference, key in source_keys.items()
+                     if reference not in self.source_check.replaced}
+        return EarlierCopyCheck(self.plan, self.destination, originals, destination_keys,
+                                recorded_copies(self.progress, self.options.mode, self.destination.id), self.report,
+                                self.source_check.compares_material)
+
+    def find_earlier_copies(self, keys: Sequence[PlannedKey]) -> Collection[str]:
+        def is_listed(owner: str) -> bool:
+            return self.destination_check.has_checked_contents and (self.destination.account(owner).can_log_in
+                                                                    or not self.destination.user(owner).role)
+
+        check = self._earlier_copy_check(self.source.listed_keys(), self.destination.listed_keys())
+        check.pair(migrated_copies=())
+        return {planned.key.reference for planned in keys if planned.is_unmovable
+                and (check.has_copy(planned) if is_listed(planned.key.owner) else check.has_record(planned))}
+
     def check_permissions(self) -> None:
         # Without this permission, a later run wouldn't see the new cluster's tag, and would create a second cluster.
         if self.creates_cluster and self.source.description.state:
@@ -191,6 +211,7 @@ class ClusterRoute(CopyingRoute):
         self.client_setup.connect()
         if not self.options.dry_run:
             self._check_destination_contents()
+            self.check_unmigrated_keys()
             self.judge_preflight()
         return True
 
@@ -219,13 +240,8 @@ class ClusterRoute(CopyingRoute):
             self._compare_protection()
 
     def _compare_protection(self) -> None:
-        report_missing_mfa(self.source, self.destination, self.plan, self.report)
-        try:
-            # Mutual TLS comes first, because a quorum would make its commands need approvals.
-            compare_mtls(self.source, self.destination, self.report, is_clone=self.keeps_references)
-            report_lower_quorum_values(self.source, self.destination, self.report, must_match=self.keeps_references)
-        except Failure as failure:
-            self.report.fail(f"Can't compare the quorum values and mutual TLS settings of the clusters. {failure}")
+        ProtectionCheck(self.source, self.destination, self.plan, self.report, self.options.dry_run,
+                        self.options.allow_new_keys).check()
 
     def transfer_keys(self) -> None:
         """Migrates the keys that are wrapped and unwrapped, or exported and imported as PEM files."""
@@ -274,6 +290,5 @@ class ClusterRoute(CopyingRoute):
                           if copy in destination_keys)
             copies.update((row.reference, row.new_reference) for row in self.results.rows.values() if row.new_reference)
             check_labels(self.plan, source_keys, destination_keys, copies, self.report)
-        earlier = EarlierCopyCheck(self.plan, self.destination, source_keys, destination_keys, recorded, self.report,
-                                   self.source_check.compares_material)
-        self.earlier_copies = earlier.check([row.new_reference for row in self.results.rows.values()])
+        self.earlier_copies = self._earlier_copy_check(source_keys, destination_keys).check(
+            [row.new_reference for row in self.results.rows.values()])

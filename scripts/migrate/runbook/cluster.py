@@ -51,6 +51,10 @@ class Cluster(Connection):
         """Searches the most recent key list of each user."""
         return next((account.keys[reference] for account in self._accounts.values() if reference in account.keys), None)
 
+    def listed_keys(self) -> dict[str, Key]:
+        """Combines the most recent key list of each user."""
+        return {reference: key for account in self._accounts.values() for reference, key in account.keys.items()}
+
     def await_hsm(self, hsm_id: str) -> None:
         """Waits until a new HSM is active. A list can lag behind, so an HSM counts as lost only after several polls."""
         misses = itertools.count(1)

@@ -2,33 +2,39 @@
 
 from __future__ import annotations
 
+import abc
 import csv
+import functools
 import io
+from typing import Collection, Sequence
 
 from .approvals import Approvals
 from .client import Client
 from .cluster import Cluster
 from .cluster_checks import report_foreign_temporary_key
-from .connection import KMS_USER
 from .errors import Failure
 from .files import read_possibly_truncated
 from .keys import Key
 from .ledger import CLUSTER, key_item
-from .plan import REPLAN, Plan, PlannedKey
+from .left_behind import find_unmigrated_keys, report_left_behind
+from .outcomes import Outcome
+from .plan import Plan, PlannedKey
 from .report import Level, Report
 from .results import LEFT, MIGRATED, PENDING, Results
 from .route import BaseRoute, Setup
 from .source_checks import SourceCheck
-from .state import SavedKeys
+from .state import SavedKeys, recorded_copies
 from .temporary import TemporaryKeys
-from .text import printable, quoted
+from .text import listing, printable
 from .wrapping import Wrapper
 
 WRAPPING_METHODS = ("wrap", "trusted-wrap", "kms")
+UNDECIDED = ("The migration will be incomplete, because the plan has no migration method for these keys and users. The "
+             "plan marks each one as 'undecided' and explains why.")
 
 
 class CopyingSourceCheck(SourceCheck):
-    """Recognizes this migration's temporary keys, and the keys that can't be copied because KMS owns them."""
+    """Recognizes this migration's temporary keys."""
 
     def __init__(self, source: Cluster, plan: Plan, results: Results, client: Client, report: Report,
                  allow_new_keys: bool, temporary: TemporaryKeys) -> None:
@@ -40,19 +46,6 @@ class CopyingSourceCheck(SourceCheck):
 
     def report_unlisted_temporary_key(self, reference: str, owner: str) -> None:
         self._temporary.suspect(self.source, owner)
-
-    def is_accounted_for(self, reference: str, label: str, owner: str) -> bool:
-        # If every other user has listed its keys, a key with an unknown owner must belong to kmsuser.
-        if ([owner] if owner else self.unlisted_users) != [KMS_USER]:
-            return False
-        self.report.note("These keys belong to an AWS KMS custom key store, so they can be migrated only to a clone.",
-                         f"{reference} {quoted(label)}")
-        return True
-
-    def report_replaced_key(self, planned: PlannedKey) -> None:
-        if not self.allow_new_keys:
-            self.report.fail("These key references now identify different keys than they did when the plan was "
-                             f"created. {REPLAN}", planned.key.reference)
 
 
 def required_client_version(key: Key) -> tuple[int, int]:
@@ -71,6 +64,10 @@ class CopyingRoute(BaseRoute):
         self.wrapper = Wrapper(self.approvals, self.temporary)
         self.source_check = CopyingSourceCheck(self.source, self.plan, self.results, self.client, self.report,
                                                self.options.allow_new_keys, self.temporary)
+
+    @abc.abstractmethod
+    def find_earlier_copies(self, keys: Sequence[PlannedKey]) -> Collection[str]:
+        """For the preflight, returns the references of those unmigrated keys that have a copy at the destination."""
 
     def pending_keys(self, *methods: str) -> list[Key]:
         """Returns the plan's description of the keys that still have to be migrated with these methods."""
@@ -99,12 +96,31 @@ class CopyingRoute(BaseRoute):
     def check_planned_work(self) -> None:
         self._check_approvals()
         self._check_client_version()
-        text = ("The migration will be incomplete, because the plan has no migration method for these keys and users. "
-                "The plan marks each one as 'undecided' and explains why.")
-        for planned in self._undecided_keys():
-            self.report.finding(Level.WARNING, text, f"key {planned.key}")
+        if self.plan.has_empty_selection:
+            self.report.finding(Level.STOP, "The plan's filter matches no key. Correct the --filter option, and run "
+                                "'localhsm plan' again.")
+        if self.source_check.unlisted_users and not self.source_check.has_admin_list:
+            self.report.finding(Level.STOP, "The runbook can't list the keys of these users, so it needs an admin's "
+                                "key list to tell whether any key would stay behind. Make sure that the credentials "
+                                "file has the correct password of an admin.", listing(self.source_check.unlisted_users))
+        self.check_unmigrated_keys()
         for name in self._undecided_users():
-            self.report.finding(Level.WARNING, text, f"the user {name}")
+            self.report.finding(Level.WARNING, UNDECIDED, f"the user {name}")
+
+    def check_unmigrated_keys(self) -> None:
+        """A key that has a copy isn't offered for exclusion, which would turn a difference in that copy into a note."""
+        keys = find_unmigrated_keys(self.source_check)
+        try:
+            copied = {*self._undecided_keys_with_copies(keys), *self.find_earlier_copies(keys)}
+        except Failure as failure:
+            self.report.finding(Level.STOP, "Can't tell whether the destination has copies of the keys that the plan "
+                                f"doesn't migrate. {failure} Fix the cause, and run the same command again.")
+            return
+        for planned in keys:
+            if planned.method == "undecided" and planned.key.reference in copied:
+                self.report.finding(Level.WARNING, UNDECIDED, f"key {planned.key}")
+        report_left_behind([planned for planned in keys if planned.key.reference not in copied], self.source_check,
+                           functools.partial(self.report.finding, Level.STOP))
 
     def _check_approvals(self) -> None:
         for account in self.source.accounts():
@@ -131,9 +147,11 @@ class CopyingRoute(BaseRoute):
                 self.report.finding(Level.STOP, f"These keys require cloudhsm-cli {required[0]}.{required[1]} or "
                                     "later. Upgrade the CloudHSM CLI.", str(key))
 
-    def _undecided_keys(self) -> list[PlannedKey]:
-        return [planned for planned in self.plan.keys.values()
-                if planned.method == "undecided" and not self.plan.looks_temporary(planned.key)]
+    def _undecided_keys_with_copies(self, keys: Sequence[PlannedKey]) -> set[str]:
+        """Relies on the plan and the saved progress. Such a key fails the migration whether or not its copy exists."""
+        recorded = recorded_copies(self.progress, self.options.mode, self.destination_id())
+        return {planned.key.reference for planned in keys
+                if planned.method == "undecided" and (planned.known_copy or planned.key.reference in recorded)}
 
     def _undecided_users(self) -> list[str]:
         return [name for name, user in self.plan.users.items() if user.method == "undecided"]
@@ -182,34 +200,33 @@ class CopyingRoute(BaseRoute):
 
     # The final check
 
+    def final_check(self) -> None:
+        super().final_check()
+        keys = find_unmigrated_keys(self.source_check)
+        undecided = self._undecided_keys_with_copies(keys)
+        left_behind = []
+        for planned in keys:
+            copy = self.earlier_copies.get(planned.key.reference)
+            if planned.key.reference in undecided:
+                self.report.fail("The plan marks these keys as 'undecided', although the destination has had copies of "
+                                 "them. Fix the cause, and create a new plan with 'localhsm plan'.",
+                                 f"{planned.key}: {printable(planned.reason)}")
+            elif planned.is_unseen and self.keeps_references:
+                self.check_unseen_key(planned.key)
+            elif not (copy and (copy.exists or copy.outcome is Outcome.FAILED)):  # A failed copy has been reported.
+                left_behind.append(planned)
+        report_left_behind(left_behind, self.source_check, self.report.fail)
+
     def check_final_state(self) -> None:
-        """Reports the keys and users that the plan neither migrates nor excludes, and others' temporary keys."""
+        """Reports the users that the plan neither migrates nor excludes, and others' temporary keys."""
         for cluster in self.clusters():
             for listed in (self.final_keys(cluster) or {}).values():
                 if self.plan.looks_temporary(listed) and not self.temporary.is_own(listed):
                     report_foreign_temporary_key(listed, cluster.side, self.report)
-        for planned in self._undecided_keys():
-            drift = self.source_check.drift.get(planned.key.reference)
-            if not (drift and drift.is_deleted):
-                self.report.fail("These keys were not migrated, because the plan has no migration method for them. The "
-                                 "plan marks them as 'undecided'. Fix the cause and create a new plan, or exclude "
-                                 "these keys with 'localhsm plan --leave-key KEY'.",
-                                 f"{planned.key}: {printable(planned.reason)}")
         for name in self._undecided_users():
             self.report.fail("These users were not migrated, because the plan has no migration method for them. The "
                              "plan marks them as 'undecided'. Fix the cause and create a new plan, or exclude these "
                              "users with 'localhsm plan --leave-user NAME'.", name)
-        for reference, planned in self.plan.keys.items():
-            if planned.is_unseen:
-                key = self.source.find_key(reference)
-                if key and not self.plan.looks_temporary(key):
-                    self.check_unseen_key(planned.key, key.owner)
-                elif not key and reference in self.source_check.admin_labels:
-                    self.check_unseen_key(planned.key, "")
 
-    def check_unseen_key(self, key: Key, owner: str) -> None:
-        """Checks a key that still exists, and whose attributes the plan's inventory didn't show."""
-        if not self.source_check.is_accounted_for(key.reference, key.label, owner):
-            self.report.fail("These keys were not migrated, because their attributes were unknown when the plan was "
-                             f"created. {REPLAN} Add each key owner's password to the credentials file that you pass "
-                             "to 'collect'.", str(key))
+    def check_unseen_key(self, key: Key) -> None:
+        """Checks a clone's copy of a key whose attributes the plan's inventory didn't show."""

@@ -45,7 +45,7 @@ class DestinationCheck:
     results: Results
     client: Client
     report: Report
-    is_clone: bool  # A clone has the source's key references, MFA settings, and KMS user.
+    is_clone: bool  # A clone has the source's key references, signing keys, and KMS user.
     has_checked_contents: bool = False
 
     # Before the migration
@@ -212,13 +212,12 @@ class DestinationCheck:
                                  f"{self.users.problems.get((CREATE, name), REPLAN)}")
 
     def _compare_user(self, name: str, is_copied: bool) -> None:
-        """Only a copied user must have kept MFA and the signing key. For other users, protection.py adds a note."""
+        """Only a copied user must have kept the signing key. protection.py compares MFA."""
         original, user = self.source.user(name), self.destination.user(name)
         if user.is_locked and not original.is_locked:
             self.report.fail(USERS_DIFFER, f"User {name} is locked out. {unlock_advice(name)}")
-        if is_copied and original.has_mfa and not user.has_mfa:
-            self.report.fail(USERS_DIFFER, f"User {name} must enable MFA with 'user change-mfa token-sign'.")
-        if is_copied and original.is_registered and not user.is_registered:
+        if (is_copied and original.is_registered and not user.is_registered
+                and self.plan.needs_signing_key(original.has_mfa)):
             self.report.fail(USERS_DIFFER, f"User {name} must register a signing key with 'user change-quorum "
                              "token-sign register'.")
         if user.has_mfa and not original.has_mfa or user.is_registered and not original.is_registered:

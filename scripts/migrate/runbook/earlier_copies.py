@@ -55,25 +55,39 @@ class EarlierCopyCheck:
         self._report = report
         self._compares_material = compares_material
         self._ambiguous = ambiguous_searches(source_keys, destination_keys)
+        self._waived = [planned for planned in plan.keys.values()
+                        if planned.is_waived and not plan.looks_temporary(planned.key)]
         self._unclaimed = dict(destination_keys)
         self._copies: dict[str, Key] = {}  # By the reference of the original.
         self._by_name: dict[tuple[str, str], list[Key]] = collections.defaultdict(list)
         for key in destination_keys.values():
             self._by_name[key.owner, key.label].append(key)
 
-    def check(self, migrated_copies: Collection[str]) -> dict[str, EarlierCopy]:
-        """Reports any problems, and returns the result for each key that is excluded or can't be migrated."""
-        waived = [planned for planned in self._plan.keys.values()
-                  if planned.is_waived and not self._plan.looks_temporary(planned.key)]
+    def pair(self, migrated_copies: Collection[str]) -> None:
+        """Finds the copies of the keys that are excluded or can't be migrated, and reports nothing."""
         for reference in migrated_copies:
             self._unclaimed.pop(reference, None)
         for find in self._find_by_reference, self._find_by_material:
-            for planned in waived:
+            for planned in self._waived:
                 copy = None if planned.key.reference in self._copies else next(find(planned), None)
                 if copy:
                     self._copies[planned.key.reference] = self._unclaimed.pop(copy.reference)
+
+    def has_record(self, planned: PlannedKey) -> bool:
+        return bool(planned.known_copy) or planned.key.reference in self._recorded
+
+    def has_copy(self, planned: PlannedKey) -> bool:
+        """Call pair first. A key that the plan only suspects to be a copy doesn't count, unless a run recorded it."""
+        reference = planned.key.reference
+        copy = self._copies.get(reference)
+        return copy is not None and (copy.reference != planned.possible_copy
+                                     or copy.reference in (reference, *self._recorded.get(reference, ())))
+
+    def check(self, migrated_copies: Collection[str]) -> dict[str, EarlierCopy]:
+        """Reports any problems, and returns the result for each key that is excluded or can't be migrated."""
+        self.pair(migrated_copies)
         self._report_orphans()
-        return {planned.key.reference: self._judge(planned) for planned in waived}
+        return {planned.key.reference: self._judge(planned) for planned in self._waived}
 
     def _original(self, planned: PlannedKey) -> Key:
         """Returns the key as it is now on the source, or else as the plan describes it."""
@@ -130,9 +144,8 @@ class EarlierCopyCheck:
                               "Correct the differences on the destination, or exclude the original keys with "
                               "'localhsm plan --leave-key KEY'.", f"{copy} ({listing(found)})")
             return EarlierCopy(Outcome.FAILED)
-        if copy.reference == planned.possible_copy and copy.reference not in (
-                original.reference, *self._recorded.get(original.reference, ())):
-            return EarlierCopy(unmigrated_outcome(planned), exists=False)  # Nothing confirms that the key is a copy.
+        if not self.has_copy(planned):
+            return EarlierCopy(unmigrated_outcome(planned), exists=False)
         if found:
             self._report.note("The destination has these copies of keys that the plan doesn't migrate. They differ "
                               "from the originals, so they don't count as migrated.", f"{copy} ({listing(found)})")
@@ -145,11 +158,8 @@ class EarlierCopyCheck:
         if planned.known_copy:
             self._report.fail("The plan relies on earlier copies of these keys, because they can't be copied again. "
                               "The destination's inventory doesn't have those copies. If you deleted them on purpose, "
-                              "run the 'collect' script again, and create a new plan with 'localhsm plan'.",
+                              "create a new plan, and exclude each key that the source still has with 'localhsm plan "
+                              "--leave-key KEY'.",
                               str(planned.key))
             return Outcome.FAILED
-        if (planned.key.reference in self._recorded
-                or planned.possible_copy and planned.possible_copy not in self._destination_keys):
-            self._report.note("These keys can't be migrated. The plan or an earlier run recorded possible copies, but "
-                              "those copies aren't in the destination's inventory.", str(planned.key))
         return Outcome.UNMOVABLE

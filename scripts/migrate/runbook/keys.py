@@ -114,6 +114,18 @@ class Key:
                    for name, value in self.material.items())
 
 
+def is_another_key(planned: Key, current: Key, compares_material: bool) -> bool:
+    """Returns true if a planned key's reference appears to have been reused. "localhsm verify" has the same rule.
+
+    Without a public key or a key check value, only the label can distinguish two keys of one owner and type.
+    """
+    if planned.key_type and current.key_type and (
+            not planned.has_same_type(current) or planned.owner != current.owner
+            or compares_material and planned.has_other_material(current)):
+        return True
+    return not (planned.key_type and current.has_fingerprint) and planned.label != current.label
+
+
 def differences(expected: Mapping[str, Value], actual: Mapping[str, Value]) -> list[str]:
     """Returns the names of the expected values that are known and that the actual values don't match."""
     return [name for name, value in expected.items() if value is not None and actual.get(name) != value]
@@ -226,8 +238,12 @@ def key_from_inventory(entry: Json) -> Key:
     """Parses an entry that collect saved. If only an admin listed the key, it has just a reference and a label."""
     if entry["key-info"].exists and entry["attributes"]["key-type"].exists:
         return key_from_list(entry, next(iter(owners_of(entry)), ""))
-    return Key(read_reference(entry), entry["attributes"]["label"].text_or(""), owner="", key_type="", key_class="",
-               material={}, settings=read_settings({}, None, None, None), origin=dict.fromkeys(ORIGIN_FLAGS))
+    return key_with_label_only(read_reference(entry), entry["attributes"]["label"].text_or(""))
+
+
+def key_with_label_only(reference: str, label: str) -> Key:
+    return Key(reference, label, owner="", key_type="", key_class="", material={},
+               settings=read_settings({}, None, None, None), origin=dict.fromkeys(ORIGIN_FLAGS))
 
 
 def key_from_plan(entry: Json) -> Key:

@@ -11,6 +11,7 @@ import re
 import secrets
 import urllib.parse
 from dataclasses import dataclass
+from typing import Mapping
 
 from .aws import Aws, AwsError
 from .errors import Failure, Fatal
@@ -177,6 +178,22 @@ class KmsKeys:
         match = DESCRIPTION.match(kms_key.description)
         is_from_source = match is not None and match["cluster"] == self._plan.source.cluster_id
         return self._original_of.get(kms_key.arn, match["reference"] if match and is_from_source else "")
+
+    def find_imported_references(self, finished: Mapping[str, str]) -> set[str]:
+        """Returns the references of the source's keys whose material is in KMS. Unlike find_earlier_keys, this method
+        saves nothing, so the preflight can call it. finished maps references to the ARNs of verified imports."""
+        listed = {entry["KeyArn"].text() for entry in self._read("kms", "list-keys")["Keys"].array()}
+        originals = {}
+        for arn in sorted(listed.difference(self._progress.lines(UNRELATED_KEYS)).union(finished.values())):
+            try:
+                kms_key = self.describe(arn)
+            except Failure as failure:
+                if not has_code(failure, NOT_FOUND, *DENIED):
+                    raise
+            else:
+                if kms_key.state != "PendingImport" and not kms_key.is_pending_deletion:
+                    originals[arn] = self.saved.original_of.get(arn) or self.original_of(kms_key)
+        return {*originals.values(), *(reference for reference, arn in finished.items() if arn in originals)}
 
     def find_earlier_keys(self) -> None:
         self._report.say(f"Searching Region {self._plan.destination.region} for KMS keys that earlier runs created.")

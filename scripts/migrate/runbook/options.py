@@ -69,8 +69,8 @@ The following options apply if the plan creates a cluster.
   --hsms NUMBER                   Create this many HSMs. By default, the runbook uses the number in the plan.
   --backup-id ID                  Restore this backup of the source instead of creating a new backup.
   --ca-cert FILE                  Read the CA certificate from FILE. For a clone, specify the source's CA certificate.
-  --ca-key FILE                   Sign the new cluster's certificate with the CA private key in FILE. By default, the
-                                  runbook creates a new CA.
+  --ca-key FILE                   Sign the new cluster's certificate with the CA private key in FILE. A new cluster
+                                  that isn't a clone requires both this option and --ca-cert.
 
 If a private key is encrypted, the runbook prompts for its passphrase. To avoid the prompts, set the environment
 variable SIGNING_KEY_PASS_PHRASE to the passphrases, one per line.

@@ -7,7 +7,6 @@ import enum
 from dataclasses import dataclass
 from typing import Collection, Mapping
 
-from .connection import KMS_USER
 from .keys import Key, differences_from_plan, setting_differences
 from .plan import Plan, PlannedKey
 from .results import (EARLIER_RUN, EQUAL_LISTS, FAILED, LABEL_ONLY, LEFT, MATERIAL_NOT_COMPARED, MIGRATED, PENDING,
@@ -61,7 +60,7 @@ class KeyCounter:
     keeps_references: bool
     allow_new_keys: bool
     compares_material: bool  # False in a rehearsal whose dummy keys differ from the keys in the plan.
-    unlisted_users: list[str]
+    new_keys: Mapping[str, Key]  # The source's keys that reuse a planned key's reference. source_keys omits them.
     earlier_copies: Mapping[str, EarlierCopy]
     kms_keys_with_material: Collection[str] | None  # None if there is no final inventory of the KMS keys.
     has_other_destinations: bool
@@ -79,11 +78,17 @@ class KeyCounter:
                 counts.unverified.append(f"{key}: {self._why_unverified(key)}")
             counts.only_on_source += (self.plan.kind != "in-place" and reference in self.source_keys
                                       and not self._has_copy(reference))
+        for key in self.new_keys.values():
+            if self._is_carried(key):
+                counts.outcomes[Outcome.VERIFIED if key.has_fingerprint else Outcome.NOT_VERIFIED] += 1
+            else:
+                counts.outcomes[Outcome.EXCLUDED if self.allow_new_keys else Outcome.FAILED] += 1
+                counts.only_on_source += 1
         return counts
 
-    def _is_carried(self, reference: str) -> bool:
+    def _is_carried(self, original: Key | None) -> bool:
         """Returns true if the destination has the key under its original reference."""
-        original, copy = self.source_keys.get(reference), self.destination_keys.get(reference)
+        copy = self.destination_keys.get(original.reference) if original else None
         return bool(self.keeps_references and original and copy and original.label == copy.label
                     and not original.has_other_material(copy) and not setting_differences(original, copy))
 
@@ -94,7 +99,7 @@ class KeyCounter:
         if row and self.plan.kind == "kms":  # A row has an ARN even before the import.
             return (row.result == MIGRATED if self.kms_keys_with_material is None else
                     row.new_reference in self.kms_keys_with_material)
-        return (bool(row and row.new_reference) or self._is_carried(reference)
+        return (bool(row and row.new_reference) or self._is_carried(self.source_keys.get(reference))
                 or bool(planned and planned.known_copy in self.destination_keys))
 
     def _has_changed_in_place(self, planned: PlannedKey) -> bool:
@@ -117,8 +122,6 @@ class KeyCounter:
         if planned and (planned.is_excluded or self.plan.kind != "in-place" and not planned.is_unseen):
             return self._not_migrated(planned)
         if planned and key.reference not in self.source_keys and self.plan.kind != "in-place":
-            return Outcome.UNMOVABLE
-        if not self.keeps_references and ([key.owner] if key.owner else self.unlisted_users) == [KMS_USER]:
             return Outcome.UNMOVABLE
         return Outcome.EXCLUDED if self.allow_new_keys and not planned else Outcome.FAILED
 

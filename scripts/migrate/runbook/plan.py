@@ -15,6 +15,8 @@ REPLAN = "Run the 'collect' script again, and then create a new plan with 'local
 NOT_MIGRATED = ("rotate", "stays", "undecided")  # The methods that leave a key or a user on the source.
 # Commands are printed in this order. Once the "quorum" service has a quorum, changing the others requires approvals.
 QUORUM_SERVICES = ("user", "cluster", "quorum")
+# The settings that 'localhsm plan --leave-setting' can exclude, and their names in messages.
+SETTINGS = {"mtls": "mutual TLS", "mfa": "MFA", "quorum": "the quorum values for admin operations"}
 OWNERLESS_KEYS = "only an admin saw "  # How collect reports keys whose owners didn't list them.
 
 
@@ -69,6 +71,10 @@ class PlannedKey:
         return bool(self.method) and self.method not in NOT_MIGRATED
 
     @property
+    def is_filtered_out(self) -> bool:
+        return not (self.method or self.is_unseen or self.is_excluded)
+
+    @property
     def is_waived(self) -> bool:
         """True if the key is excluded, is outside the plan's filter, or can't be migrated."""
         return not self.is_migrated and self.method != "undecided" and not self.is_unseen
@@ -80,11 +86,13 @@ class Plan:
     kind: str  # "in-place", "clone", "new-clone", "cluster", "new-cluster", or "kms".
     is_complete: bool  # False if the inventory was missing data.
     migrates_all_keys: bool
+    has_admin_list: bool  # False if the inventory had no admin's key list, which shows the keys of unlisted users.
     gaps: tuple[str, ...]  # The users whose keys the inventory was missing. "-" represents any other missing data.
     source: PlannedCluster
     destination: PlannedCluster
     users: dict[str, PlannedUser]
     excluded_users: frozenset[str]
+    excluded_settings: tuple[str, ...]  # Keys of SETTINGS.
     keys: dict[str, PlannedKey]  # All keys of the source, by reference.
     keys_by_owner: dict[str, list[PlannedKey]]  # The owner is empty for keys that only an admin listed.
     destination_users: dict[str, str]  # The users, with their roles, and the keys that only the destination had.
@@ -99,6 +107,16 @@ class Plan:
     def owners(self) -> list[str]:
         """The users who own keys to migrate."""
         return sorted(filter(self.has_keys_to_migrate, self.keys_by_owner))
+
+    @property
+    def has_empty_selection(self) -> bool:
+        """True if the plan's filter matches none of the source's keys."""
+        return (any(each.is_filtered_out for each in self.keys.values())
+                and not any(each.method or each.is_unseen for each in self.keys.values()))
+
+    def needs_signing_key(self, has_mfa: bool) -> bool:
+        """Returns false if a copied user may lack the signing key, which serves both quorum approvals and MFA."""
+        return not ("quorum" in self.excluded_settings or has_mfa and "mfa" in self.excluded_settings)
 
     def has_keys_to_migrate(self, owner: str) -> bool:
         return any(planned.is_migrated for planned in self.keys_by_owner.get(owner, []))
@@ -118,6 +136,7 @@ def advise_planning(plan: Plan) -> str:
     keys = [each.key.reference for each in plan.keys.values() if each.is_excluded]
     users = sorted(plan.excluded_users)
     words = ["--leave-key", *keys] * bool(keys) + ["--leave-user", *users] * bool(users)
+    words += ["--leave-setting", *plan.excluded_settings] * bool(plan.excluded_settings)
     return ("To keep this plan's destination and exclusions in a new plan, start from this command. Repeat any "
             "--filter, --key-usage, or --hmac-hash option, and omit the keys and users that have been deleted:\n"
             f"    localhsm plan --inventory DIR --source-cluster-id {plan.source.cluster_id} {target} "
@@ -213,12 +232,14 @@ def parse_plan(path: Path, root: Json) -> Plan:
         kind=name(destination["kind"]),
         is_complete=is_complete,
         migrates_all_keys=root["all-keys-move"].is_set,
+        has_admin_list=root["source"]["admin-listed"].scalar() is not False,
         gaps=read_gaps(root, users),
         source=read_cluster(root["source"]),
         destination=read_cluster(destination),
         users={user.name: user for user in users},
         excluded_users=frozenset(name(user["username"]).lower() for user in root["users"].array() + other_users
                                  if user["waiver"].scalar() == "user"),
+        excluded_settings=tuple(name(each, "|".join(SETTINGS)) for each in root["excluded-settings"].array_or_empty()),
         keys=keys,
         keys_by_owner=keys_by_owner,
         destination_users={name(user["username"]).lower(): name(user["role"]) for user in other_users},

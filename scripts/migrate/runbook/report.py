@@ -40,6 +40,7 @@ def write_line(descriptor: int, text: str) -> None:
 class Report:
     def __init__(self, dry_run: bool) -> None:
         self.has_failed = False  # True if something other than a key has made the migration incomplete.
+        self.lacks_settings = False  # True if the operator must still apply the source's settings to the destination.
         self.log_path: Path | None = None
         self.warnings: set[str] = set()  # For the terms: the first sentences of each warning and of its subject.
         self.has_advised_planning = False  # True once a message has told the operator to run 'localhsm plan'.

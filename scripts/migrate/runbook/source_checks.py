@@ -14,7 +14,8 @@ from .cluster_checks import (FOREIGN_TEMPORARY_KEYS, check_admins, check_agreeme
                              report_login_problem)
 from .connection import CRYPTO_USER, KMS_USER
 from .errors import Failure
-from .keys import INCONSISTENT, TAG, UNRELIABLE_FLAG, Key, differences, stricter_settings
+from .keys import (INCONSISTENT, TAG, UNRELIABLE_FLAG, Key, differences, is_another_key, key_with_label_only,
+                   stricter_settings)
 from .plan import REPLAN, Plan, PlannedKey
 from .report import Level, Report
 from .results import Results, Row
@@ -46,8 +47,10 @@ class SourceCheck:
         self.requires_admin = False
         self.is_preflight_over = False
         self.drift: dict[str, Drift] = {}  # By reference.
+        self.replaced: set[str] = set()  # The references of unmigrated keys that now belong to new keys.
         self.unlisted_users: list[str] = []  # The crypto users whose keys the last check couldn't list.
         self.admin_labels: dict[str, str] = {}  # The last key list of an admin.
+        self.has_admin_list = False  # True if the last check obtained that list.
         self._client = client
         self._other_labels: dict[str, str] = {}  # The public and shared keys in the lists of non-owners.
 
@@ -86,14 +89,15 @@ class SourceCheck:
         if user and user.is_unlisted and user.name != KMS_USER and not self.can_skip_user(user.name):
             advice = (f"Before you run the 'collect' script, add the password for user {user.name} to the credentials "
                       "file. Otherwise, the new plan won't include that user's keys.")
+        elif not self.plan.has_admin_list and any(
+                each.is_unlisted and row.owner in ("", each.name) for each in self.plan.users.values()):
+            advice = ("Before you run the 'collect' script, add an admin's password to the credentials file. The plan "
+                      "was created without an admin's key list, so these keys might be older than the plan.")
         elif self.allow_new_keys:
             level, advice = Level.WARNING, "To migrate these keys, run the runbook again with the new plan."
             self.report.override("--allow-new-keys", "The source has keys that are not in the plan.")
         self.report.finding(level, f"The source has new keys that are not in the plan. {self.replan_advice()} {advice}",
                             f"{row} of {row.owner}" if row.owner else str(row))
-
-    def report_replaced_key(self, planned: PlannedKey) -> None:
-        """Called if a reference that the plan doesn't migrate now belongs to another key."""
 
     def report_unlisted_temporary_key(self, reference: str, owner: str) -> None:
         """Called for a key with a temporary key's label whose owner can't log in."""
@@ -102,7 +106,7 @@ class SourceCheck:
     # The whole check
 
     def check(self) -> None:
-        self.unlisted_users = []
+        self.unlisted_users, self.has_admin_list = [], False
         try:
             self.source.list_users()
         except Failure as failure:
@@ -143,7 +147,8 @@ class SourceCheck:
                 continue
             if user.role != planned.role:
                 self.report_changed_user(f"User {name} ({planned.role}) no longer exists.")
-            elif (planned.has_mfa and not user.has_mfa or planned.is_registered and not user.is_registered
+            elif (planned.has_mfa and not user.has_mfa and "mfa" not in self.plan.excluded_settings
+                  or planned.is_registered and not user.is_registered and self.plan.needs_signing_key(planned.has_mfa)
                   or not self.accepts_stricter()
                   and (user.has_mfa, user.is_registered) != (planned.has_mfa, planned.is_registered)):
                 self.report_changed_user(f"The MFA or quorum settings of user {name} have changed.")
@@ -194,7 +199,7 @@ class SourceCheck:
             self.drift[key.reference] = Drift("This key is missing from some of the source's HSMs, or its attributes "
                                               "differ between them.")
         planned = self.plan.keys.get(key.reference)
-        if not planned:
+        if not planned or self._notice_replacement(planned, key):
             self._found_new_key(key.reference, key.label, account.name)
             return
         expected = planned.key
@@ -204,12 +209,15 @@ class SourceCheck:
         changed += ["type"] if expected.key_type and not expected.has_same_type(key) else []
         changed += ["label"] if expected.label != key.label else []
         changed += ["key material"] if self.compares_material and expected.has_other_material(key) else []
-        if not changed:
-            return
-        if (planned.method in ("", "rotate", "stays") and not planned.is_excluded
-                and ("type" in changed or "key material" in changed)):
-            self.report_replaced_key(planned)
-        self._report_drift(planned, tuple(changed))
+        if changed:
+            self._report_drift(planned, tuple(changed))
+
+    def _notice_replacement(self, planned: PlannedKey, current: Key) -> bool:
+        """An exclusion applies to the key that the plan saw, and not to a later key with the same reference."""
+        if (self.plan.kind != "in-place" and planned.is_waived
+                and is_another_key(planned.key, current, self.compares_material)):
+            self.replaced.add(current.reference)
+        return current.reference in self.replaced
 
     @staticmethod
     def _has_conflicting_labels(account: Account, key: Key) -> bool:
@@ -254,6 +262,7 @@ class SourceCheck:
         except Failure as failure:
             self.report.finding(Level.NOT_CHECKED, f"{failure} Try again.")
             return
+        self.has_admin_list = True
         temporary_labels = {f"{TAG}-{name}": name for name in self.unlisted_users}
         for reference, label in self.admin_labels.items():
             if self._is_unknown(reference) and label in temporary_labels:
@@ -270,5 +279,7 @@ class SourceCheck:
                 if reference not in self.admin_labels:
                     if admin_sees_all:
                         self._report_drift(planned)
+                elif self._notice_replacement(planned, key_with_label_only(reference, self.admin_labels[reference])):
+                    self._found_new_key(reference, self.admin_labels[reference])
                 elif self.admin_labels[reference] != planned.key.label:
                     self._report_drift(planned, ("label",))

@@ -47,9 +47,14 @@ def describe_aws_activity(clusters: Sequence[Cluster], unfinished_wait: str) -> 
     return sentences
 
 
-def is_complete(ending: Ending, results: Results, report: Report, dry_run: bool) -> bool:
+def has_done_its_part(ending: Ending, results: Results, report: Report, dry_run: bool) -> bool:
+    """Returns true if nothing remains except for the settings that only the operator can apply."""
     unfinished = [FAILED, UNVERIFIED] if dry_run else [FAILED, UNVERIFIED, PENDING]
     return ending is Ending.FINISHED and not report.has_failed and not any(map(results.having, unfinished))
+
+
+def is_complete(ending: Ending, results: Results, report: Report, dry_run: bool) -> bool:
+    return has_done_its_part(ending, results, report, dry_run) and not report.lacks_settings
 
 
 def headline(ending: Ending, results: Results, report: Report, dry_run: bool) -> str:
@@ -63,6 +68,9 @@ def headline(ending: Ending, results: Results, report: Report, dry_run: bool) ->
         return "Dry run finished."
     if is_complete(ending, results, report, dry_run):
         return "Migration complete."
+    if has_done_its_part(ending, results, report, dry_run):
+        return ("Migration incomplete. The keys were migrated, but the destination lacks some of the source's "
+                "settings. Follow the steps below, and then run the same command again.")
     return "Migration incomplete. Fix the problems that this run reported, and then run the same command again."
 
 

@@ -18,7 +18,7 @@ from .errors import Fatal, UsageError
 from .files import read_possibly_truncated, write_durably
 from .kept_options import FILES, VALUES, KeptOptions, option
 from .options import Options
-from .plan import QUORUM_SERVICES, Plan
+from .plan import QUORUM_SERVICES, SETTINGS, Plan
 from .report import Report
 from .state import Progress, digest
 from .text import listing, plural, printable, quoted
@@ -35,7 +35,7 @@ def page_digest(page: list[str]) -> str:
     return digest(*page)[:32]
 
 
-def describe_lost_quorums(plan: Plan) -> Lines:
+def describe_settings(plan: Plan) -> Lines:
     if plan.kind == "kms":
         labels = [quoted(each.key.label) for each in plan.keys.values()
                   if each.is_migrated and each.key.highest_quorum > 1]
@@ -44,9 +44,14 @@ def describe_lost_quorums(plan: Plan) -> Lines:
     elif plan.kind not in ("in-place", "new-clone"):
         for service in QUORUM_SERVICES:
             value = plan.source.quorum_values[service]
-            if value > max(1, plan.destination.quorum_values[service]):
-                yield "Quorum lost", (f"the '{service}' service requires {value} admins on the source, but the runbook "
-                                      "doesn't set that value on the destination")
+            if value <= max(1, plan.destination.quorum_values[service]):
+                continue
+            if "quorum" in plan.excluded_settings:
+                yield "Quorum lost", f"the '{service}' service requires {value} admins only on the source"
+            else:
+                yield "Manual step", f"set the quorum value of the '{service}' service to {value}, as on the source"
+    for setting in plan.excluded_settings:
+        yield "Excluded", f"{SETTINGS[setting]}, which the destination may lack (--leave-setting {setting})"
 
 
 def shorten(labels: list[str]) -> str:
@@ -71,7 +76,7 @@ def describe_plan(plan: Plan, carries_all_keys: bool, existing_admins: Collectio
         method = "exists" if name in existing_admins and user.method in ("create", "replicate") else user.method
         users[USER_OUTCOMES.get(method, "not migrated")].append(name + " (admin)" * (user.role == "admin"))
     yield from (("Users", f"{outcome}: {listing(names)}") for outcome, names in users.items() if plan.kind != "kms")
-    yield from describe_lost_quorums(plan)
+    yield from describe_settings(plan)
     if not plan.is_complete:
         yield "Incomplete", "the plan was created from an incomplete inventory, so it may be missing keys and users"
 

@@ -25,6 +25,7 @@ It doesn't change or delete any existing user, key, or HSM of the source, except
 from __future__ import annotations
 
 import contextlib
+from typing import Collection, Sequence
 
 from .backup import BACKUP_COMMANDS, Backups
 from .between_clusters import TRANSFER_METHODS, ClusterRoute
@@ -58,9 +59,6 @@ class CloneSourceCheck(CopyingSourceCheck):
         original = self.source.account(owner).keys[reference]
         return (replica is not None and replica.label == original.label and not replica.has_other_material(original)
                 and not setting_differences(original, replica))
-
-    def report_replaced_key(self, planned: PlannedKey) -> None:
-        """Reports nothing, because a backup contains all keys, including those that the plan doesn't select."""
 
 
 class Route(ClusterRoute):
@@ -123,6 +121,14 @@ class Route(ClusterRoute):
     def check_planned_work(self) -> None:
         self.client_setup.use_certificates_of_source()
         super().check_planned_work()
+
+    def find_earlier_copies(self, keys: Sequence[PlannedKey]) -> Collection[str]:
+        """Adds the keys with unknown attributes, which only the clone's backup or an admin can have copied."""
+        unseen = [planned.key for planned in keys if planned.is_unseen]
+        admin = self.destination.find_admin() if unseen and self.destination_check.has_checked_contents else None
+        labels = admin.list_labels() if admin else None
+        return {*super().find_earlier_copies(keys),
+                *(key.reference for key in unseen if labels is None or labels.get(key.reference) == key.label)}
 
     def check_existing_cluster(self) -> None:
         super().check_existing_cluster()
@@ -228,7 +234,8 @@ class Route(ClusterRoute):
                 self.report.fail("These users were deleted from the source, but can still log in to the clone that "
                                  "the runbook created. Delete them from the clone.", name)
 
-    def check_unseen_key(self, key: Key, owner: str) -> None:
+    def check_unseen_key(self, key: Key) -> None:
+        owner = (self.source.find_key(key.reference) or key).owner
         try:
             if owner and self.destination.account(owner).can_log_in:
                 if owner not in self._final_clone_owners:

@@ -2,7 +2,7 @@
 
 If the plan has a new cluster, this method does the following:
 - Creates the cluster and its HSMs (new_cluster.py).
-- Creates a CA in DIR/ca-MODE unless --ca-key is specified, and initializes and activates the cluster (activation.py).
+- Initializes the cluster with the CA in --ca-cert and --ca-key, and activates it (activation.py).
 
 On this host:
 - Adds the destination, with its CA certificate, to the client configuration (configure.py).
@@ -37,8 +37,7 @@ class Route(ClusterRoute):
 
     def __init__(self, setup: Setup) -> None:
         super().__init__(setup)
-        self.authority = CertificateAuthority(self.directory, self.progress.directory, self.options, self.host,
-                                              self.signer, self.report)
+        self.authority = CertificateAuthority(self.directory, self.options, self.host, self.signer, self.report)
         self._password_owner = FIRST_ADMIN  # The admin whose password activates a new cluster.
 
     def destination_name(self) -> str:
@@ -46,10 +45,7 @@ class Route(ClusterRoute):
 
     def check_new_cluster(self) -> None:
         self.new_cluster.check(self.quotas, hsms_to_be_deleted=0)
-        if self.options.ca_key or not is_initialized(self.destination):  # Afterward, the key belongs in a safe.
-            self.authority.check_given_files()
-        self.client_setup.has_own_ca = not self.options.ca_cert and (self.authority.certificate.exists()
-                                                                     or not is_initialized(self.destination))
+        self.client_setup.ca_cert = self.authority.check(self.destination)
         self.destination_check.check_users_can_be_added(except_user=FIRST_ADMIN)
 
     def choose_passwords(self) -> None:
@@ -70,7 +66,6 @@ class Route(ClusterRoute):
             self.new_cluster.create()
         self.new_cluster.await_creation()
         self.new_cluster.add_hsms(1)  # An uninitialized cluster can have only one HSM.
-        self.client_setup.ca_cert = self.authority.provide(self.destination)
         self.authority.save_identity_certificates(self.destination)
         initialize(self.destination, self.authority, self.aws, self.waiter)
         self.client_setup.connect()

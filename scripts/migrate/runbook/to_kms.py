@@ -130,6 +130,11 @@ class Route(CopyingRoute):
                                 "the same --key-policy as before, or none if that run had none. To use another policy "
                                 "for the remaining keys, pass --new-terms.")
 
+    def find_earlier_copies(self, keys: Sequence[PlannedKey]) -> Collection[str]:
+        unmovable = {planned.key.reference for planned in keys if planned.is_unmovable}
+        finished = self.ledger.finished_copies(self.destination_id())
+        return unmovable & self._kms_keys.find_imported_references(finished) if unmovable else ()
+
     def check_permissions(self) -> None:
         check_read_permission(self.aws, self._region, ["kms", "list-keys", "--max-items", "1"], "kms:ListKeys",
                               Level.STOP, self.report)
