@@ -102,13 +102,12 @@ const struct command command_verify = {
 	"describe the clusters. The runbook saves an inventory when it finishes, or you can create "
 	"one with the 'collect' script. This command only reads files, so it doesn't log in or "
 	"change anything. If the destination is AWS KMS, run the 'collect' script with "
-	"--kms.\n\nThe exit status is 0 if all required keys and users were migrated. Keys and "
-	"users that you excluded from the plan can be missing from the destination. Keys that "
-	"can't be migrated don't cause verification to fail either. The exit status is 1 if a key "
-	"or user is missing, different, or unusable, or if the inventory is incomplete or "
-	"outdated. Even if verification passes, some keys might exist only on the source. Before "
-	"you delete the source cluster, check the key counts at the top of the output. For all "
-	"rules, see localhsm-verification(7).",
+	"--kms.\n\nThe exit status is 0 if the destination has every key and user that the plan "
+	"doesn't exclude. A destination cluster also needs the source's quorum values, MFA, and "
+	"mutual TLS, unless the plan excludes them. The exit status is 1 if any of these is "
+	"missing, different, or unusable, or if the inventory is incomplete or outdated. Excluded "
+	"keys can exist only on the source, so check the key counts at the top of the output "
+	"before you delete the source cluster. For all rules, see localhsm-verification(7).",
     OPTIONS(options),
     EXAMPLES({
 	{"Verify a migration after the runbook has finished",

@@ -57,11 +57,11 @@ void verify_find_source(struct verification *verification)
 
 	verify_load_side(verification, source);
 	identity = identify(source);
-	verification->is_rehearsal = source->is_twin && identity == IDENTITY_OTHER;
+	verification->is_on_twin = source->is_twin && identity == IDENTITY_OTHER;
 	verification->knows_material =
 	    !source->is_twin || identity == IDENTITY_SAME ||
 	    (identity == IDENTITY_UNKNOWN && has_planned_material(verification, source));
-	if (verification->is_rehearsal)
+	if (verification->is_on_twin)
 		verify_unchecked(verification,
 		    "The real clusters weren't checked, because this inventory comes "
 		    "from a rehearsal on a twin with dummy keys.");
@@ -189,7 +189,7 @@ static void check_destination(struct verification *verification)
 	const struct verify_side *side = &verification->destination;
 	const struct inventory *cluster = side->cluster, *source = verification->source.cluster;
 
-	if (!(side->is_twin && verification->is_rehearsal) && identify(side) == IDENTITY_OTHER)
+	if (!(side->is_twin && verification->is_on_twin) && identify(side) == IDENTITY_OTHER)
 		report_other_cluster(verification, side);
 	if (is_clone(&verification->plan) && source && source->certificate_sha256[0] != '\0' &&
 	    cluster->certificate_sha256[0] != '\0' &&

@@ -24,7 +24,7 @@ static const char kms_user_note[] =
 /* Counts the keys that have each type of problem, so that each problem is reported only once. */
 struct tally {
 	size_t unlisted_keys, uncompared, failed_comparison, replaced, unfinished, inconsistent,
-	    inexact_labels, different_copies, lost_copies;
+	    inexact_labels, different_copies;
 	/*
 	 * A bit mask of the key attributes that should be verified, but weren't collected from the
 	 * destination cluster.
@@ -49,11 +49,10 @@ static void decide_if_required(const struct migration_plan *plan, struct planned
 	if (key->waiver == WAIVER_NONE && !is_in_place(plan) &&
 	    (key->route == ROUTE_ROTATE || key->route == ROUTE_STAYS))
 		key->waiver = WAIVER_FINAL;
-	if (key->waiver == WAIVER_NONE && key->lacks_attributes && !keeps_all &&
-	    verify_is_kms_user_key(&key->wanted)) {
-		key->waiver = WAIVER_FINAL;
-		key->reason = KEY_STORE_NOT_MIGRATED;
-	}
+	if (key->waiver == WAIVER_NONE && key->lacks_attributes &&
+	    verify_is_kms_user_key(&key->wanted))
+		key->reason = "This key belongs to an AWS KMS custom key store. A custom key store "
+			      "can be moved only to a clone of its current cluster.";
 	/*
 	 * A plan that was created after an interrupted migration may list leftover transport keys.
 	 * Those keys don't need to be migrated.
@@ -66,13 +65,21 @@ static void decide_if_required(const struct migration_plan *plan, struct planned
 
 /*
  * Returns true if the migration plan skips this key, and the source cluster has since reused its
- * key reference for a different key.
+ * key reference for a different key. Without a public key or a key check value, only the label can
+ * distinguish two keys of one owner and type. Keep this rule in sync with is_another_key() in
+ * scripts/migrate/runbook/keys.py.
  */
 static bool is_superseded(const struct migration_plan *plan, const struct planned_key *key)
 {
-	return key->on_source && !is_clone(plan) && !is_in_place(plan) &&
-	       (key->waiver == WAIVER_FINAL || key->waiver == WAIVER_FILTER) &&
-	       key_differences(&key->facts, key->on_source, KIND_FACTS | MATERIAL_FACTS) != 0;
+	const bool is_skipped =
+	    key->waiver != WAIVER_NONE || key->route == ROUTE_ROTATE || key->route == ROUTE_STAYS;
+	uint64_t facts = KIND_FACTS | MATERIAL_FACTS | FACT(FACT_OWNER);
+
+	if (!key->on_source || !is_skipped || is_in_place(plan))
+		return false;
+	if (!key_is_described(&key->facts) || !key_evidence(key->on_source).digits)
+		facts |= FACT(ATTR_LABEL);
+	return key_differences(&key->facts, key->on_source, facts) != 0;
 }
 
 /*
@@ -115,14 +122,14 @@ static void prepare(struct verification *verification, struct planned_key *key)
 	key->runbook_result = FIND_REFERENCE(
 	    verification->runbook_results, verification->n_runbook_results, reference);
 	key->on_source = FIND_REFERENCE(source->keys, source->n_keys, reference);
+	if (is_superseded(&verification->plan, key))
+		key->on_source = NULL;
 	key->wanted = key->facts;
 	if (key->on_source) {
 		key_record_fill_unknown(&key->wanted, key->on_source, ALL_FACTS);
 		source->is_paired[key->on_source - source->keys] = true;
 	}
 	decide_if_required(&verification->plan, key);
-	if (is_superseded(&verification->plan, key))
-		source->is_paired[key->on_source - source->keys] = false;
 	if (!key->is_required && key->on_source && !is_in_place(&verification->plan))
 		follow_source(key);
 	allow_for_wrapping(verification, key);
@@ -412,6 +419,7 @@ static struct row begin_row(struct verification *verification, const struct plan
 	const struct key_record *original =
 	    key_value(&key->facts, ATTR_LABEL) ? &key->facts : &key->wanted;
 	const char *owner = key_value(&key->wanted, FACT_OWNER);
+	const struct verify_side *source = &verification->source;
 
 	return (struct row){
 	    .name = or_empty(key_value(original, ATTR_LABEL)),
@@ -420,7 +428,9 @@ static struct row begin_row(struct verification *verification, const struct plan
 	    .owner = owner || !key->copy ? owner : key_value(key->copy, FACT_OWNER),
 	    .route = key->route < ROUTES ? route_name(key->route) : NULL,
 	    .is_planned = key->is_required,
-	    .is_deleted = !key->on_source && covers_keys_of(&verification->source, owner),
+	    .is_deleted = !key->on_source &&
+			  (covers_keys_of(source, owner) ||
+			      FIND_REFERENCE(source->keys, source->n_keys, key->facts.reference)),
 	    .runbook_result = key->runbook_result,
 	};
 }
@@ -434,7 +444,8 @@ void verify_explain_owner(struct verification *verification, struct row *row)
 	}
 }
 
-void verify_waive_key(struct verification *verification, struct row *row, enum waiver waiver)
+/* Records a key without a copy that was excluded, or was deleted from the source. */
+static void waive_key(struct verification *verification, struct row *row, enum waiver waiver)
 {
 	row->waiver = waiver;
 	verify_count_key(verification, row, STATE_NOT_REQUIRED);
@@ -473,7 +484,7 @@ static void judge_undecided_key(struct verification *verification, const struct 
 
 	if (row->is_deleted) {
 		row->detail = DELETED_FROM_SOURCE;
-		verify_waive_key(verification, row, WAIVER_FINAL);
+		waive_key(verification, row, WAIVER_FINAL);
 		return;
 	}
 	left.detail = reason_of(key);
@@ -497,7 +508,8 @@ static void judge_lost_copy(
 	verify_add_detail(verification, row,
 	    pool_format(&verification->pool,
 		"The plan relies on an earlier copy (%s), because the key can't be copied again. "
-		"If you deleted that copy on purpose, create a new plan from a fresh inventory.",
+		"If you deleted that copy on purpose, create a new plan from a fresh inventory. If "
+		"the source still has the key, exclude it with --leave-key.",
 		verify_reference(verification, key->earlier_copy)));
 	row->is_planned = true;
 	row->runbook_result = NULL; /* It would repeat that the copy exists. */
@@ -506,29 +518,39 @@ static void judge_lost_copy(
 	verify_add_row(verification, &verification->keys, row);
 }
 
-/*
- * Reports an excluded or unmovable key that has no copy. That is a failure only if the plan relies
- * on a copy that can't be created again.
- */
-static void judge_uncopied_key(struct verification *verification, const struct planned_key *key,
-    struct row *row, struct tally *tally)
+/* Fails a key that can't be migrated, has no confirmed copy, and wasn't excluded. */
+static void fail_left_behind(
+    struct verification *verification, const struct planned_key *key, struct row *row)
 {
-	const struct verify_side *side = &verification->destination;
+	struct row left;
+
+	row->result = key->copy ? RESULT_UNPROVED : RESULT_MISSING;
+	row->new_reference = "";
+	row->proof = NULL;
+	row->reason = reason_of(key);
+	row->is_left_behind = true;
+	verification->left_behind_keys++;
+	verify_count_key(verification, row, STATE_FAILED);
+	verify_add_row(verification, &verification->keys, row);
+	left = *row;
+	left.detail = row->reason;
+	verify_add_row(verification, &verification->left, &left);
+}
+
+/* Reports an excluded or unmovable key that has no copy. */
+static void judge_uncopied_key(
+    struct verification *verification, const struct planned_key *key, struct row *row)
+{
 	const bool is_unmovable = key->waiver == WAIVER_FINAL;
-	const bool is_gone =
-	    key->earlier_copy != 0 && !FIND_REFERENCE(side->keys, side->n_keys, key->earlier_copy);
 
 	if (is_unmovable && key->earlier_copy != 0 && !key->is_copy_unconfirmed) {
 		judge_lost_copy(verification, key, row);
-		return;
+	} else if (is_unmovable && !row->is_deleted) {
+		fail_left_behind(verification, key, row);
+	} else {
+		row->detail = reason_of(key);
+		waive_key(verification, row, key->waiver);
 	}
-	row->detail = reason_of(key);
-	if (is_unmovable && side->cluster && (key->was_copied || is_gone)) {
-		row->detail = "This key can't be migrated. The plan or an earlier run recorded a "
-			      "possible copy, but that copy isn't in the destination's inventory.";
-		tally->lost_copies++;
-	}
-	verify_waive_key(verification, row, key->waiver);
 }
 
 /* Lists an excluded key among the unmigrated keys, unless the destination has an exact replica. */
@@ -581,6 +603,9 @@ static void judge_earlier_copy(struct verification *verification, const struct p
 		verify_count_key(verification, row, STATE_FAILED);
 		/* Counting needs the earlier result, which shows whether a copy exists. */
 		row->result = RESULT_DIFFERS;
+	} else if (key->waiver == WAIVER_FINAL && !row->is_deleted && !row->has_other_copy) {
+		fail_left_behind(verification, key, row);
+		return;
 	} else {
 		row->result = row->n_differences > 0 ? RESULT_EXTRA : row->result;
 		row->waiver = key->waiver;
@@ -651,7 +676,7 @@ static void judge(
 	else if (key->copy || key->kms_key)
 		judge_earlier_copy(verification, key, &row, tally);
 	else
-		judge_uncopied_key(verification, key, &row, tally);
+		judge_uncopied_key(verification, key, &row);
 }
 
 static void report_unlisted_attributes(
@@ -733,29 +758,20 @@ static void report_unlisted_users(struct verification *verification)
 	}
 }
 
+/* Returns true if the plan's filter matches none of the source's keys. */
 static bool has_empty_selection(const struct migration_plan *plan)
 {
+	bool has_filter = plan->n_unnamed > 0;
+
 	for (size_t i = 0; i < plan->n_keys; i++) {
-		if (plan->keys[i].waiver != WAIVER_FILTER)
+		const struct planned_key *key = &plan->keys[i];
+
+		if (key->waiver == WAIVER_FILTER)
+			has_filter = true;
+		else if (key->waiver != WAIVER_USER || key->route < ROUTES)
 			return false;
 	}
-	return plan->n_keys > 0;
-}
-
-static void report_earlier_copies(struct verification *verification, const struct tally *tally)
-{
-	if (tally->different_copies > 0)
-		verify_warn(verification, TOPIC_CLUSTER,
-		    "For %zu %s that the plan doesn't migrate, the destination has a copy that "
-		    "doesn't match the original. This report lists the differences next to each "
-		    "key.",
-		    COUNTED(tally->different_copies, "key"));
-	if (tally->lost_copies > 0)
-		verify_warn(verification, TOPIC_CLUSTER,
-		    "For %zu %s that can't be migrated, the plan or an earlier run recorded a "
-		    "possible copy that isn't in the destination's inventory. Keep the source "
-		    "cluster while you still need the original.",
-		    COUNTED(tally->lost_copies, "key"));
+	return has_filter && !is_in_place(plan);
 }
 
 static void report(struct verification *verification, const struct tally *tally)
@@ -767,10 +783,16 @@ static void report(struct verification *verification, const struct tally *tally)
 		    "KEY'. "
 		    "Then create a new plan and run its runbook.",
 		    COUNTED(verification->undecided_keys, "key"));
+	if (verification->left_behind_keys > 0)
+		verify_fail(verification, TOPIC_PLAN,
+		    "The plan doesn't exclude %zu %s that can't be migrated to this destination. "
+		    "To leave such a key on the source, repeat your 'localhsm plan' command, and "
+		    "add --leave-key with the key's reference.",
+		    COUNTED(verification->left_behind_keys, "key"));
 	if (has_empty_selection(&verification->plan))
-		verify_warn(verification, TOPIC_PLAN,
-		    "The plan's filter didn't match any key, so no keys were migrated. Check the "
-		    "--filter option of 'localhsm plan'.");
+		verify_fail(verification, TOPIC_PLAN,
+		    "The plan's filter didn't match any key. Correct the --filter option, and run "
+		    "'localhsm plan' again.");
 	if (verification->stricter_keys > 0)
 		verify_warn(verification, TOPIC_CLUSTER,
 		    "The attributes of %zu %s are more restrictive on the destination than on the "
@@ -782,13 +804,19 @@ static void report(struct verification *verification, const struct tally *tally)
 		    "destination. Before cutover, make sure that your applications don't need the "
 		    "disabled operations.",
 		    COUNTED(verification->restricted_usage_keys, "key"));
-	report_earlier_copies(verification, tally);
+	if (tally->different_copies > 0)
+		verify_warn(verification, TOPIC_CLUSTER,
+		    "For %zu %s that the plan doesn't migrate, the destination has a copy that "
+		    "doesn't match the original. This report lists the differences next to each "
+		    "key.",
+		    COUNTED(tally->different_copies, "key"));
 	report_unlisted_users(verification);
 	if (tally->inconsistent > 0)
 		verify_warn(verification, TOPIC_CLUSTER,
 		    "The plan includes %zu %s whose copies are inconsistent across the source "
-		    "cluster's HSMs. Run 'localhsm check' on the source's inventory for details.",
-		    COUNTED(tally->inconsistent, "key"));
+		    "cluster's HSMs. For details, run '%s'.",
+		    COUNTED(tally->inconsistent, "key"),
+		    verify_check_command(verification, &verification->source));
 	if (tally->unlisted_keys > 0)
 		verify_fail(verification, TOPIC_LISTS,
 		    "The migration of %zu %s can't be verified, because the destination's "

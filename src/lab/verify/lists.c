@@ -144,21 +144,25 @@ static bool is_excused(const struct migration_plan *plan, const char *name)
 }
 
 /*
- * Requires an admin's key list if the cluster backs a KMS custom key store. While the key store is
- * connected, only an admin can list its keys.
+ * Requires an admin's key list if any user's own list is missing, because that user's keys would
+ * otherwise go unnoticed. On an unrelated destination, only the owners of migrated keys matter.
  */
-static void check_key_store(struct verification *verification, const struct verify_side *side)
+static void check_admin_list(struct verification *verification, const struct verify_side *side)
 {
-	const struct inventory_user *user =
-	    side->cluster ? inventory_user(side->cluster, KMS_USER) : NULL;
-
-	if (user && user->is_unlisted && !side->cluster->saved.has_admin_list &&
-	    (is_clone(&verification->plan) || is_in_place(&verification->plan)))
-		verify_fail(verification, TOPIC_LISTS,
-		    "The inventory of the %s cluster doesn't include the keys of " KMS_USER
-		    ", which only an admin can list. Add an admin to the credentials file, and run "
-		    "the 'collect' script again.",
-		    side->name);
+	if (side->cluster->saved.has_admin_list ||
+	    (side != &verification->source && !is_clone(&verification->plan) &&
+		!is_in_place(&verification->plan)))
+		return;
+	for (size_t i = 0; i < side->cluster->n_users; i++) {
+		if (side->cluster->users[i].is_unlisted) {
+			verify_fail(verification, TOPIC_LISTS,
+			    "The inventory of the %s cluster has neither the key list of user %s "
+			    "nor an admin's key list, so it might be missing keys. Add an admin to "
+			    "the credentials file, and run the 'collect' script again.",
+			    side->name, side->cluster->users[i].name);
+			return;
+		}
+	}
 }
 
 /*
@@ -346,7 +350,7 @@ static void check_side(struct verification *verification, const struct verify_si
 	if (side->cluster) {
 		check_age(verification, side);
 		check_hsms_reached(verification, side);
-		check_key_store(verification, side);
+		check_admin_list(verification, side);
 		if (side->cluster->saved.relies_on_admin)
 			verify_unchecked(verification,
 			    pool_format(&verification->pool,

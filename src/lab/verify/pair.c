@@ -196,7 +196,6 @@ static void pair_by_record(const struct verification *verification, struct key_p
 
 	if (!key || key->waiver == WAIVER_NONE)
 		return;
-	key->was_copied = true;
 	original = &pairing->originals[key - plan->keys];
 	if (copy && !original->partner &&
 	    verify_may_be_wrapped_copy(key->on_source ? key->on_source : &key->facts, copy->key))

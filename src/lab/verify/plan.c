@@ -382,6 +382,7 @@ static int read_side(struct reading *reading, const struct json *object, struct 
 
 static const struct json_field source_fields[] = {
     {"cluster-id", JSON_STRING, JSON_REQUIRED, JSON_NOWHERE},
+    {"admin-listed", JSON_BOOL, 0, IN_PLAN(has_admin_list)},
 };
 
 static const struct json_field destination_fields[] = {
@@ -395,7 +396,7 @@ struct root {
 	uint64_t format;
 	int64_t date;
 	bool is_complete;
-	const struct json *source, *destination, *keys, *other_keys, *users;
+	const struct json *source, *destination, *keys, *other_keys, *users, *excluded_settings;
 };
 
 #define IN_ROOT(member) offsetof(struct root, member)
@@ -409,6 +410,7 @@ static const struct json_field root_fields[] = {
     {"keys", JSON_ARRAY, JSON_REQUIRED, IN_ROOT(keys)},
     {"other-keys", JSON_ARRAY, 0, IN_ROOT(other_keys)},
     {"users", JSON_ARRAY, JSON_REQUIRED, IN_ROOT(users)},
+    {"excluded-settings", JSON_ARRAY, 0, IN_ROOT(excluded_settings)},
 };
 
 static int read_sides(struct reading *reading, const struct root *root)
@@ -434,6 +436,21 @@ static int read_sides(struct reading *reading, const struct root *root)
 	return rc;
 }
 
+static int read_excluded_settings(const struct reading *reading, const struct json *names)
+{
+	for (const struct json *at = json_first(names); at; at = json_next(at)) {
+		enum protection setting = 0;
+
+		while (setting < PROTECTIONS &&
+		       strcmp(protection_name(setting), or_empty(json_string(at))) != 0)
+			setting++;
+		if (setting == PROTECTIONS)
+			return reject_field(reading, at, "excluded-settings");
+		reading->verification->plan.is_excluded[setting] = true;
+	}
+	return 0;
+}
+
 static void count_unnamed(struct migration_plan *plan, const struct json *verdict)
 {
 	const struct json *member = json_member(verdict, "source-keys");
@@ -452,8 +469,11 @@ static int read_root(struct reading *reading, const struct json *object)
 	verification->plan_file.date = root.date;
 	verification->plan.is_complete = root.is_complete;
 	verification->plan.has_attributes = json_member(root.source, "twin") != NULL;
+	verification->plan.has_admin_list = true;
 	if (rc == 0)
 		rc = read_sides(reading, &root);
+	if (rc == 0)
+		rc = read_excluded_settings(reading, root.excluded_settings);
 	if (rc == 0)
 		rc = read_keys(reading, root.keys, root.other_keys);
 	if (rc == 0)

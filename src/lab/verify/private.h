@@ -27,9 +27,6 @@ struct json;
 
 #define FILE_SIZE_MAX ((size_t)512 << 20)
 #define KMS_LIST "kms-keys.json"
-#define KEY_STORE_NOT_MIGRATED                                                                     \
-	"This key belongs to an AWS KMS custom key store. A custom key store can be moved only "   \
-	"to a clone of its current cluster."
 
 /*
  * One row of the results file that the runbook writes. The row identifies a key's copy, and records
@@ -77,7 +74,6 @@ struct planned_key {
 	 * material couldn't be compared.
 	 */
 	bool is_copy_unconfirmed;
-	bool was_copied; /* True if the runbook's saved progress records a copy of the key. */
 	const char *recorded_arn; /* The key's KMS key according to the saved progress, or NULL. */
 	enum waiver waiver;
 	bool lacks_attributes; /* True if the key's attributes were unknown when the plan was
@@ -151,7 +147,10 @@ struct migration_plan {
 	 * type, and owner.
 	 */
 	bool has_attributes;
-	int64_t saved_at; /* Modification time of the plan file, or 0 if unknown. */
+	/* False if the plan was created from an inventory that had no admin's key list. */
+	bool has_admin_list;
+	bool is_excluded[PROTECTIONS]; /* True for each setting that --leave-setting names. */
+	int64_t saved_at;              /* Modification time of the plan file, or 0 if unknown. */
 	/*
 	 * Number of keys that --filter excluded from the migration. Only the oldest plan format
 	 * uses this count, because newer formats list the keys.
@@ -235,6 +234,8 @@ struct row {
 	bool has_other_copy;
 	/* True if the key exists only on the source cluster. Set by verify_count_key(). */
 	bool is_only_on_source;
+	/* True if the key fails because it can't be migrated, has no copy, and isn't excluded. */
+	bool is_left_behind;
 	bool is_stricter; /* True if the copy is more restricted than the source key. */
 	bool has_finding; /* True if a separate finding already reports this row's problem. */
 	const char *proof;
@@ -315,7 +316,8 @@ struct verification {
 	bool has_kms_list;
 	int64_t kms_listed_at; /* When the KMS keys were listed, or 0 if unknown. */
 	bool is_outdated;      /* True if a part of the inventory is known to be outdated. */
-	/* True for a rehearsal, which runs on a twin of the source cluster. */
+	bool is_on_twin;       /* True if the inventory describes a twin of the planned source. */
+	/* True on a twin, and if the runbook has recorded a rehearsal on the inventory's source. */
 	bool is_rehearsal;
 	/*
 	 * True if the current keys can be compared with the public keys and key check values in the
@@ -326,7 +328,7 @@ struct verification {
 	struct rows keys, left, users;
 	size_t key_states[FINAL_STATES], user_states[FINAL_STATES];
 	size_t key_outcomes[KEY_CATEGORIES], keys_only_on_source;
-	size_t undecided_keys, new_keys, stricter_keys, restricted_usage_keys;
+	size_t undecided_keys, left_behind_keys, new_keys, stricter_keys, restricted_usage_keys;
 	/*
 	 * True if the destination cluster has only one HSM, although the source cluster had
 	 * several.
@@ -359,6 +361,14 @@ void verify_fail(struct verification *verification, enum topic topic, const char
 void verify_warn(struct verification *verification, enum topic topic, const char *format, ...)
     PRINTF_LIKE(3, 4);
 void verify_add_finding(struct verification *verification, const struct verify_finding *finding);
+/*
+ * Reports that the destination lacks one of the source's settings, which is a failure unless the
+ * plan excludes that setting. 'advice' says how to apply the setting.
+ */
+void verify_report_missing_setting(struct verification *verification, enum topic topic,
+    enum protection setting, const char *problem, const char *advice);
+/* Returns the 'localhsm check' command that examines one cluster of the inventory. */
+const char *verify_check_command(struct verification *verification, const struct verify_side *side);
 /* Adds a sentence to the "What was not checked" section. The sentence is not copied. */
 void verify_unchecked(struct verification *verification, const char *sentence);
 void verify_add_detail(struct verification *verification, struct row *row, const char *sentence);
@@ -502,8 +512,6 @@ void verify_judge_kms_key(
 /* Adds a result row for each unplanned KMS key, and warns about imports of missing source keys. */
 void verify_add_extra_kms_keys(struct verification *verification);
 
-/* Records a key that was excluded or can't be migrated. */
-void verify_waive_key(struct verification *verification, struct row *row, enum waiver waiver);
 /*
  * Adds an explanation to 'row' if the key can't be verified and belongs to kmsuser, the user of a
  * KMS custom key store.

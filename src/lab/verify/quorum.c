@@ -99,22 +99,19 @@ static void compare_value(
 	const struct verify_side *side = &verification->destination;
 	const uint64_t actual = side->cluster->quorum[service];
 	const char *name = quorum_service_name(service);
-	/*
-	 * Decide whether a quorum value that is lower than the source's is a failure or a warning.
-	 * It is a failure if the destination should have inherited the value, as in a clone or an
-	 * in-place migration. It is also a failure if the value was lowered after the plan was
-	 * created.
-	 */
-	const bool must_match = is_clone(&verification->plan) || is_in_place(&verification->plan) ||
-				actual < side->quorum[service];
+	struct pool *pool = &verification->pool;
 
 	if (actual < wanted)
-		(must_match ? verify_fail : verify_warn)(verification, TOPIC_QUORUM,
-		    "The quorum value of the '%s' service is %" PRIu64
-		    " on the destination, but %" PRIu64
-		    " on the source. Raise it on the destination with 'quorum token-sign "
-		    "set-quorum-value --service %s --value %" PRIu64 "'.",
-		    name, actual, wanted, name, wanted);
+		verify_report_missing_setting(verification, TOPIC_QUORUM, PROTECTION_QUORUM,
+		    pool_format(pool,
+			"The quorum value of the '%s' service is %" PRIu64
+			" on the destination, but %" PRIu64 " on the source.",
+			name, actual, wanted),
+		    pool_format(pool,
+			"When enough admins have registered signing keys on the destination, raise "
+			"the value with 'quorum token-sign set-quorum-value --service %s --value "
+			"%" PRIu64 "'.",
+			name, wanted));
 	else if (actual > wanted)
 		verify_warn(verification, TOPIC_QUORUM,
 		    "The destination is stricter than the source: the quorum value of the '%s' "
@@ -142,7 +139,8 @@ void verify_check_quorums(struct verification *verification)
 		if (verify_shows(to, SHOWN_QUORUM | SHOWN_USERS))
 			check_admins(verification, service);
 	}
-	if (has_quorum && to->cluster && !verify_shows(to, SHOWN_QUORUM))
+	if (has_quorum && to->cluster && !verify_shows(to, SHOWN_QUORUM) &&
+	    !verification->plan.is_excluded[PROTECTION_QUORUM])
 		verify_fail(verification, TOPIC_LISTS,
 		    "The source requires quorum approvals, but the inventory doesn't include the "
 		    "destination's quorum values. Run the 'collect' script again.");

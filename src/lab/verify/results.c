@@ -243,6 +243,16 @@ static const char *source_identity(struct verification *verification)
 	return pool_format(&verification->pool, "%.*s", IDENTITY_DIGITS, digest);
 }
 
+/* Returns true if the runbook has recorded a rehearsal on the certificate of the inventory's
+ * source. */
+static bool was_rehearsed_here(struct verification *verification)
+{
+	const char *plan = verification->plan_file.path;
+
+	return file_exists(pool_format(&verification->pool, "%.*sstate/terms-rehearsal-%s",
+	    (int)file_directory_length(plan), plan, source_identity(verification)));
+}
+
 /* Returns true if the directory's rehearsal didn't run on the clusters of a real inventory. */
 static bool was_rehearsed_elsewhere(struct verification *verification)
 {
@@ -254,9 +264,8 @@ static bool was_rehearsed_elsewhere(struct verification *verification)
 	const char *created = read_new_cluster(verification, "rehearsal");
 
 	/* An inventory that an earlier rehearsal saved has its own results file. */
-	if (verification->is_rehearsal ||
-	    (has_name(verification->request.lists, "lists-rehearsal") &&
-		file_exists(pool_format(pool, "%s/terms-rehearsal-%s", state, identity))))
+	if (verification->is_on_twin || (has_name(verification->request.lists, "lists-rehearsal") &&
+					    was_rehearsed_here(verification)))
 		return false;
 	if (latest)
 		return strcmp(latest, identity) != 0;
@@ -279,7 +288,7 @@ static const char *choose_mode(struct verification *verification)
 		return "rehearsal";
 	if (has_name(request->lists, "lists-real"))
 		return "real";
-	if (has_name(request->lists, "lists-rehearsal") || verification->is_rehearsal ||
+	if (has_name(request->lists, "lists-rehearsal") || verification->is_on_twin ||
 	    (rehearsed && verify_find_lists(verification, rehearsed)))
 		return "rehearsal";
 	return file_exists(path_in_plan_directory(verification, "result", "real", "csv"))
@@ -314,6 +323,7 @@ int verify_read_results(
 	if (rc != 0)
 		return rc;
 	verification->mode = mode;
+	verification->is_rehearsal = verification->is_on_twin || was_rehearsed_here(verification);
 	*new_cluster = read_new_cluster(verification, mode);
 	if (given && is_elsewhere && strstr(given + file_directory_length(given), "rehearsal"))
 		return error_raisef(err, ERR_VERIFY,

@@ -5,6 +5,7 @@
 #include "lab/verify/private.h"
 
 #include "base/error.h"
+#include "base/quoted.h"
 #include "localhsm/digest.h"
 
 #include <assert.h>
@@ -56,6 +57,30 @@ void verify_warn(struct verification *verification, enum topic topic, const char
 	va_end(values);
 }
 
+void verify_report_missing_setting(struct verification *verification, enum topic topic,
+    enum protection setting, const char *problem, const char *advice)
+{
+	if (verification->plan.is_excluded[setting])
+		verify_warn(verification, topic,
+		    "%s The plan excludes that setting with '--leave-setting %s'.", problem,
+		    protection_name(setting));
+	else
+		verify_fail(verification, topic,
+		    "%s %s To migrate without that setting, create a new plan with "
+		    "'--leave-setting %s'.",
+		    problem, advice, protection_name(setting));
+}
+
+const char *verify_check_command(struct verification *verification, const struct verify_side *side)
+{
+	struct bytes text = BYTES_INIT;
+
+	bytes_append_text(&text, "localhsm check --inventory ");
+	quoted_append_inner(&text, verification->lists.path);
+	bytes_append_format(&text, " --cluster-id %s", side->id);
+	return pool_take(&verification->pool, &text);
+}
+
 void verify_unchecked(struct verification *verification, const char *sentence)
 {
 	*POOL_ADD(&verification->pool, verification->unchecked, verification->n_unchecked) =
@@ -83,6 +108,8 @@ static enum key_category category_of(const struct row *row)
 {
 	if (row->state == STATE_VERIFIED || row->state == STATE_VERIFIED_BY_RUNBOOK)
 		return COUNTED_AS_VERIFIED;
+	if (row->is_left_behind)
+		return COUNTED_AS_UNMOVABLE;
 	if (row->state == STATE_UNVERIFIABLE)
 		return COUNTED_AS_NOT_VERIFIED;
 	if (row->state == STATE_NOT_REQUIRED && row->has_other_copy && row->n_differences == 0)

@@ -86,13 +86,22 @@ static void compare_carried_key(struct verification *verification, const struct 
 
 /*
  * Returns true if the key might be older than the migration plan, even though the plan doesn't list
- * it. This is possible if the plan was created without the key list of the key's owner.
+ * it. This is possible if the plan was created without the key list of the key's owner. For kmsuser
+ * and for excluded users, an admin's key list is sufficient.
  */
 static bool may_predate_plan(const struct migration_plan *plan, const struct key_record *key)
 {
 	const struct planned_user *owner = verify_find_user(plan, key->owner);
 
-	return owner && owner->is_unlisted && !owner->is_waived && !verify_is_kms_user_key(key);
+	if (key_knows(key, FACT(FACT_OWNER)))
+		return owner && owner->is_unlisted &&
+		       (!plan->has_admin_list ||
+			   (!owner->is_waived && !verify_is_kms_user_key(key)));
+	for (size_t i = 0; !plan->has_admin_list && i < plan->n_users; i++) {
+		if (plan->users[i].is_unlisted)
+			return true;
+	}
+	return false;
 }
 
 /*
@@ -126,10 +135,6 @@ static void judge_new_key(struct verification *verification, const struct key_re
 		    key_evidence(key).digits && !verify_lacks_evidence(verification, row, key, copy)
 			? STATE_VERIFIED
 			: STATE_UNVERIFIABLE);
-	} else if (verify_is_kms_user_key(key) && !is_clone(&verification->plan)) {
-		row->detail = KEY_STORE_NOT_MIGRATED;
-		verify_waive_key(verification, row, WAIVER_FINAL);
-		return;
 	} else if (is_filtered || (verification->request.allows_new_keys && !lacks_attributes)) {
 		row->waiver = is_filtered ? WAIVER_FILTER : WAIVER_USER;
 		verify_count_key(verification, row, STATE_NOT_REQUIRED);

@@ -3,8 +3,9 @@
  * cluster. After an in-place migration, the source no longer exists, so users are compared with the
  * plan instead.
  *
- * Backups and replication preserve MFA and signing keys, so losing either is a failure. A
- * re-created user starts without them, which causes only a warning.
+ * Each user needs the source's MFA, unless the plan excludes MFA. Backups and replication also
+ * preserve signing keys, so losing one is a failure. A re-created user starts without a signing
+ * key, which causes only a warning, because quorum.c fails if there are too few approvers.
  *
  * A user who was deleted from the source can still log in to a clone of an earlier backup. That is
  * a failure if the runbook created the clone. On any other destination, someone may have meant to
@@ -31,11 +32,11 @@ static void add_difference(struct verification *verification, struct row *row, b
 }
 
 /*
- * Counts three groups of users: those who must still set up MFA or a signing key, those with
- * stricter settings on the destination cluster, and those who were excluded from the migration.
+ * Counts the users who cause only a warning: those without MFA or a signing key on the destination
+ * cluster, those with stricter settings there, and those who were excluded from the migration.
  */
 struct user_tally {
-	size_t unregistered, stricter, excluded;
+	size_t without_mfa, unregistered, stricter, excluded;
 };
 
 static void compare_registrations(struct verification *verification,
@@ -49,20 +50,29 @@ static void compare_registrations(struct verification *verification,
 	const bool quorum = is_fresh ? original->quorum : user->quorum;
 	const bool is_copied = route_copies(user->route) || !route_moves(user->route) ||
 			       (user->route == ROUTE_EXISTS && is_clone(&verification->plan));
+	const bool *is_excluded = verification->plan.is_excluded;
+	/* A user's signing key serves both quorum approvals and MFA. */
+	const bool needs_signing_key =
+	    is_copied && !is_excluded[PROTECTION_QUORUM] && !(mfa && is_excluded[PROTECTION_MFA]);
 
 	if (mfa && !copy->mfa) {
-		add_difference(
-		    verification, row, is_copied, &(struct mismatch){"mfa", "true", "false"});
+		add_difference(verification, row, !is_excluded[PROTECTION_MFA],
+		    &(struct mismatch){"mfa", "true", "false"});
 		verify_add_detail(verification, row,
-		    "This user must enable MFA on the destination with 'user change-mfa "
-		    "token-sign'.");
+		    is_excluded[PROTECTION_MFA]
+			? "The plan excludes MFA."
+			: "This user must enable MFA on the destination with 'user change-mfa "
+			  "token-sign'. To migrate without MFA, create a new plan with "
+			  "'--leave-setting mfa'.");
+		tally->without_mfa += is_excluded[PROTECTION_MFA];
 	}
 	if (quorum && !copy->quorum) {
-		add_difference(
-		    verification, row, is_copied, &(struct mismatch){"quorum", "true", "false"});
+		add_difference(verification, row, needs_signing_key,
+		    &(struct mismatch){"quorum", "true", "false"});
 		verify_add_detail(verification, row,
-		    "This user must register a signing key on the destination with 'user "
-		    "change-quorum token-sign register'.");
+		    "To approve operations, this user must register a signing key on the "
+		    "destination with 'user change-quorum token-sign register'.");
+		tally->unregistered += !needs_signing_key;
 	}
 	if (copy->mfa && !mfa)
 		verify_add_detail(verification, row,
@@ -71,7 +81,6 @@ static void compare_registrations(struct verification *verification,
 		verify_add_detail(verification, row,
 		    "This user has a registered signing key on the destination, but not on the "
 		    "source.");
-	tally->unregistered += !is_copied && ((mfa && !copy->mfa) || (quorum && !copy->quorum));
 	tally->stricter += (copy->mfa && !mfa) || (copy->quorum && !quorum);
 }
 
@@ -96,8 +105,10 @@ static void compare_account(struct verification *verification, const struct plan
 		add_difference(
 		    verification, row, true, &(struct mismatch){"locked", "false", "true"});
 	if (copy->is_locked)
-		row->detail = "This user is locked out on the destination. Run 'localhsm check' "
-			      "with the same inventory to see how to unlock the user.";
+		row->detail = pool_format(&verification->pool,
+		    "This user is locked out on the destination. To see how to unlock the user, "
+		    "run '%s'.",
+		    verify_check_command(verification, &verification->destination));
 }
 
 static bool is_required_user(const struct migration_plan *plan, const struct planned_user *user)
@@ -249,11 +260,14 @@ static void judge_unmigrated_user(const struct planned_user *user, bool is_there
 
 static void report(struct verification *verification, const struct user_tally *tally)
 {
+	if (tally->without_mfa > 0)
+		verify_warn(verification, TOPIC_USERS,
+		    "MFA is enabled for %zu %s only on the source. The plan excludes that setting "
+		    "with '--leave-setting mfa'.",
+		    COUNTED(tally->without_mfa, "user"));
 	if (tally->unregistered > 0)
 		verify_warn(verification, TOPIC_USERS,
-		    "%zu %s must still enable MFA or register a signing key on the destination. "
-		    "MFA settings and signing keys aren't copied when a user is re-created on "
-		    "another cluster.",
+		    "%zu %s registered a signing key on the source, but not on the destination.",
 		    COUNTED(tally->unregistered, "user"));
 	if (tally->stricter > 0)
 		verify_warn(verification, TOPIC_USERS,
