@@ -178,11 +178,6 @@ static int run_load(struct command_context *context, const struct args *args, st
 	return 0;
 }
 
-#define AGING_HELP                                                                                 \
-	"A snapshot ages, because its clock keeps running. Loading it deletes the backups and "    \
-	"imported key material that have expired, and the backups and KMS keys whose scheduled "   \
-	"deletion is due."
-
 const struct command command_snapshot_save = {
     .path = "snapshot save",
     .summary = "Save the whole estate to a file",
@@ -198,7 +193,7 @@ const struct command command_snapshot_save = {
 	"MFA users, which are in the estate's user-keys directory. Keys that you supplied aren't "
 	"saved there, so they aren't included, and a warning names their users.\n\n"
 	"An existing file is overwritten only if you specify --replace. If the command fails, it "
-	"doesn't leave a partial file.\n\n" AGING_HELP,
+	"doesn't leave a partial file.",
     .details =
 	"A snapshot doesn't include client configuration files, CA certificate files, or client "
 	"logs. When you load it on a host that has no configuration, a default configuration is "
@@ -232,8 +227,14 @@ const struct command command_snapshot_load = {
 	"old estate get an error on their next command.\n\n"
 	"If the estate is shared, it is replaced in the database for all hosts, and existing "
 	"invitation files remain valid. To load the snapshot only on this host, run 'localhsm "
-	"leave' first.\n\n" AGING_HELP,
+	"leave' first.\n\n"
+	"Nothing ages inside a snapshot, so backups, scheduled deletions, and imported key material "
+	"have as much time left as when it was saved.",
     .details =
+	"After loading, the clock shows today's date, plus any offset from 'localhsm clock', and "
+	"time passes normally. Stored dates don't change, so a KMS key's DeletionDate or ValidTo "
+	"can lie in the past. Certificates expire by the calendar, and the API log drops records "
+	"after 90 days. To age the loaded estate, use 'localhsm clock advance'.\n\n"
 	"The snapshot's signing keys are added to the estate's user-keys directory. Existing key "
 	"files are never overwritten, but can be renamed, as FILES in localhsm-estate(5) "
 	"describes. A warning names the users whose signing keys are still missing.\n\n"

@@ -1,13 +1,12 @@
 /*
  * Declares functions that save, restore, and delete an estate.
  *
- * A snapshot file consists of the line "localhsm snapshot 1", the estate's encryption key, the
- * database, and a SHA-256 digest of the preceding data. Because the key is included, anyone who can
- * read the file can read every secret in every HSM. Client configurations and CA files aren't
- * included.
+ * A snapshot file consists of the line "localhsm snapshot 3", the monotonic time at which it was
+ * saved, the estate's encryption key, the database, the users' signing keys, and a SHA-256 digest
+ * of the preceding data. Because the key is included, anyone who can read the file can read every
+ * secret in every HSM. Client configurations and CA files aren't included.
  *
- * Version 2 adds the users' signing keys after the database. A snapshot without such keys has
- * version 1, so that earlier releases can load it.
+ * Format version 2 lacks the time, and version 1 also lacks the signing keys.
  */
 #ifndef LOCALHSM_SNAPSHOT_H
 #define LOCALHSM_SNAPSHOT_H
@@ -50,7 +49,7 @@ struct snapshot_contents {
  * function verifies the file's digest, the schema, the encryption key, the MAC of each row, and
  * every HSM key. An existing estate is left intact if the call fails. If the call succeeds,
  * processes that still have the old estate open get ERR_ESTATE_REPLACED. Signing keys are added to
- * those in 'home', and never overwrite a file.
+ * those in 'home', and never overwrite a file. The monotonic clock resumes where it stopped.
  *
  * Returns ERR_LAB if the file is invalid, or if an estate exists and 'replace' is false. Other
  * errors are ERR_FILE_READ, ERR_ESTATE_BUSY, and ERR_ESTATE_WRITE.
@@ -58,11 +57,6 @@ struct snapshot_contents {
 MUST_CHECK int snapshot_load(const char *home, const char *path, bool replace,
     const struct file_owner *owner, const struct ports *ports, struct snapshot_contents *contents,
     struct error *err);
-/*
- * Appends a line for each backup, KMS key, or imported key material that has expired since the
- * snapshot was saved. Call this before any other transaction on the estate that was loaded.
- */
-MUST_CHECK int snapshot_list_expired(struct estate *estate, struct bytes *lines, struct error *err);
 /*
  * Gives each registered signing key its plain file name (see localhsm/key-files.h). Call this after
  * loading a snapshot, and before a rehearsal, which looks for keys only under those names.

@@ -58,7 +58,7 @@ sources = files(
   'share/member.c',
   'share/share.c',
   'snapshot/check.c',
-  'snapshot/expiry.c',
+  'snapshot/resume.c',
   'snapshot/inspect.c',
   'snapshot/signing-keys.c',
   'snapshot/snapshot.c',

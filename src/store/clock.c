@@ -4,6 +4,9 @@
  * The wall clock, store_now(), is the time that users see. It can be set back, as the system clock
  * can. The monotonic clock, store_monotonic_now(), advances with the wall clock but never goes
  * backward. Lifetimes use the monotonic clock, so setting the time back doesn't extend them.
+ *
+ * The monotonic clock also stands still inside a snapshot, while the wall clock keeps running. Such
+ * a pause is stored as a negative setback.
  */
 #include "store/private.h"
 
@@ -212,6 +215,45 @@ int store_clock_set_offset(struct store *store, int64_t offset, struct error *er
 	(void)snprintf(text, sizeof(text), "%" PRId64, offset);
 	store->now_is_known = false;
 	return rc ? rc : store_setting_set(store, offset_setting, text, err);
+}
+
+int store_clock_last_seen(struct store *store, int64_t *monotonic, struct error *err)
+{
+	struct clock_mark mark;
+	int64_t offset = 0;
+	bool found = false;
+	int rc = store_clock_offset(store, &offset, err);
+
+	if (!rc)
+		rc = read_mark(store, &mark, &found, err);
+	/* Changes can be up to MARK_PERIOD newer than the mark, and must not lie in the future. */
+	if (!rc)
+		*monotonic = found ? mark.machine + mark.setback + offset + MARK_PERIOD : 0;
+	return rc;
+}
+
+int store_clock_resume(struct store *store, int64_t monotonic, struct error *err)
+{
+	struct clock_mark now;
+	int64_t offset = 0;
+	int rc;
+
+	assert(store->state == STORE_WRITING);
+	/* After a pause, each new date needs its own row (see date.c), so ignore a tiny one. */
+	if (monotonic <= 0 || monotonic > SETBACK_MAX ||
+	    llabs(store_monotonic_now(store) - monotonic) <= SLACK)
+		return 0;
+	rc = store_clock_offset(store, &offset, err);
+	if (!rc)
+		rc = date_freeze_default(store, err);
+	if (rc)
+		return rc;
+	read_system_clock(store);
+	now = store->machine;
+	now.machine = store->machine_now;
+	now.setback = monotonic - offset - now.machine;
+	store->now_is_known = false;
+	return write_mark(store, &now, err);
 }
 
 void store_pretend_now(struct store *store, int64_t monotonic)

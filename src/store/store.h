@@ -246,6 +246,16 @@ MUST_CHECK int store_clock_set_offset(struct store *store, int64_t offset, struc
  */
 int64_t store_monotonic_now(struct store *store);
 /*
+ * Gets a monotonic time shortly after the database's last change, or 0 if the database has no
+ * record of the time. Requires a transaction.
+ */
+MUST_CHECK int store_clock_last_seen(struct store *store, int64_t *monotonic, struct error *err);
+/*
+ * Makes the monotonic clock continue from the given time, without changing the wall clock or any
+ * displayed date. Does nothing if that time is 0. Requires a write transaction.
+ */
+MUST_CHECK int store_clock_resume(struct store *store, int64_t monotonic, struct error *err);
+/*
  * Overrides the current time for the rest of the transaction, so that an overdue task can run as of
  * its due time. This affects both store_monotonic_now() and store_now(). Pass INT64_MIN to remove
  * the override.

@@ -183,7 +183,7 @@ class SnapshotTest(LabTest):
 
     def test_a_digest_that_was_mended(self):
         whole = bytearray(self.estate.read(FILE))
-        for at, text in ((30, "key doesn't match its database"), (70, "incomplete or damaged")):
+        for at, text in ((38, "key doesn't match its database"), (78, "incomplete or damaged")):
             with self.subTest(at=at):
                 changed = bytearray(whole)
                 changed[at] ^= 1

@@ -15,6 +15,7 @@
 #include "base/time.h"
 #include "estate/private.h"
 #include "estate/share/private.h"
+#include "estate/snapshot/private.h"
 #include "localhsm/snapshot.h"
 
 #include <stdlib.h>
@@ -25,6 +26,7 @@
 
 struct sharing {
 	struct secret signing_keys; /* The users' packed signing keys, for the snapshot. */
+	int64_t saved_at;           /* The monotonic time, for the snapshot. */
 	const struct share_request *request;
 	struct invitation invitation;
 	bool was_shared;
@@ -144,6 +146,7 @@ static int save_snapshot(
 {
 	struct sharing *sharing = context;
 	const struct share_request *request = sharing->request;
+	const struct snapshot_parts parts = {key, image, &sharing->signing_keys, sharing->saved_at};
 	int rc = ports_check_interrupt(request->ports, err);
 	char *path;
 
@@ -152,8 +155,7 @@ static int save_snapshot(
 	path = choose_snapshot_path(request);
 	if (!path)
 		return error_raise(err, ERR_MEMORY);
-	rc = snapshot_write(
-	    request->home, path, false, request->owner, key, image, &sharing->signing_keys, err);
+	rc = snapshot_write_parts(request->home, path, false, request->owner, &parts, err);
 	if (rc == 0)
 		sharing->snapshot = path;
 	else
@@ -170,6 +172,7 @@ static int move(struct sharing *sharing, struct error *err)
 	if (rc == 0)
 		rc = signing_keys_pack(store, &sharing->signing_keys, err);
 	if (rc == 0) {
+		sharing->saved_at = store_monotonic_now(store);
 		ports_progress(sharing->request->ports, "Copying the estate", 0, 0);
 		rc = store_share(store, &sharing->invitation.address, save_snapshot, sharing, err);
 	}

@@ -10,28 +10,30 @@
 #include "base/source.h"
 #include "crypto/crypto.h"
 #include "estate/private.h"
+#include "estate/snapshot/private.h"
 #include "store/snapshot.h"
 
 #include <string.h>
 
 #define VERSION_PLAIN '1'
-#define VERSION_WITH_KEYS '2'
+#define VERSION_WITH_TIME '3'
 #define SIGNING_KEYS_MAX ((size_t)1 << 26)
 #define SNAPSHOT_MAX ((size_t)1 << 31)
 #define SNAPSHOT_HEAD_MAX 4096 /* all but the pages, with room */
 
 static const char magic[] = "localhsm snapshot ";
 
-/* The text line, the key and the length of the pages: what stands before them. */
-static int make_head(struct secret *head, char version, const struct secret *key,
-    uint64_t image_len, struct error *err)
+/* Builds everything that precedes the database. */
+static int make_head(struct secret *head, const struct snapshot_parts *parts, struct error *err)
 {
+	const struct secret *key = parts->key;
 	struct bytes begun = BYTES_INIT, length = BYTES_INIT;
 	int rc;
 
-	bytes_append_format(&begun, "%s%c\n", magic, version);
+	bytes_append_format(&begun, "%s%c\n", magic, VERSION_WITH_TIME);
+	bytes_append_u64(&begun, (uint64_t)parts->saved_at);
 	bytes_append_u32(&begun, (uint32_t)key->len);
-	bytes_append_u64(&length, image_len);
+	bytes_append_u64(&length, parts->image->len);
 	rc = bytes_failed(&begun) || bytes_failed(&length) ? ERR_MEMORY : 0;
 	if (rc == 0)
 		rc = secret_append(head, begun.data, begun.len);
@@ -58,13 +60,13 @@ static int put(void *context, const void *data, size_t len, struct error *err)
 	return rc == 0 ? file_draft_append(writing->draft, data, len, err) : rc;
 }
 
-static int put_all(struct writing *writing, const struct secret *key, const struct source *image,
-    const struct secret *signing_keys, struct error *err)
+static int put_all(struct writing *writing, const struct snapshot_parts *parts, struct error *err)
 {
+	const struct source *image = parts->image;
+	const struct secret *signing_keys = parts->signing_keys;
 	unsigned char digest[CRYPTO_SHA256_LEN];
 	struct secret head = SECRET_INIT;
-	int rc = make_head(
-	    &head, signing_keys->len > 0 ? VERSION_WITH_KEYS : VERSION_PLAIN, key, image->len, err);
+	int rc = make_head(&head, parts, err);
 
 	if (rc == 0)
 		rc = put(writing, head.data, head.len, err);
@@ -80,23 +82,22 @@ static int put_all(struct writing *writing, const struct secret *key, const stru
 	return rc;
 }
 
-int snapshot_write(const char *home, const char *path, bool replace, const struct file_owner *owner,
-    const struct secret *key, const struct source *image, const struct secret *signing_keys,
-    struct error *err)
+int snapshot_write_parts(const char *home, const char *path, bool replace,
+    const struct file_owner *owner, const struct snapshot_parts *parts, struct error *err)
 {
 	/* A snapshot reveals every key, so only the estate's own group may inherit access. */
 	const mode_t mode = path_resolves_within(home, path) ? 0600 : 0600 | FILE_NEVER_SHARE;
 	struct writing writing = {.draft = NULL};
 	int rc;
 
-	if (image->len + signing_keys->len >= SNAPSHOT_MAX - SNAPSHOT_HEAD_MAX)
+	if (parts->image->len + parts->signing_keys->len >= SNAPSHOT_MAX - SNAPSHOT_HEAD_MAX)
 		return error_raise(err, ERR_LAB,
 		    "The estate exceeds the 2 GiB limit for snapshots. Instead, stop all programs "
 		    "that use the estate, and copy its directory");
 	rc = file_draft_begin(path, mode, owner, &writing.draft, err);
 	if (rc != 0)
 		return rc;
-	rc = put_all(&writing, key, image, signing_keys, err);
+	rc = put_all(&writing, parts, err);
 	crypto_digest_done(&writing.digest);
 	if (rc == 0)
 		return file_draft_end(writing.draft, replace, err);
@@ -109,19 +110,21 @@ int snapshot_save(struct estate *estate, const char *path, bool replace,
 {
 	struct secret key = SECRET_INIT, signing_keys = SECRET_INIT;
 	struct source image;
+	struct snapshot_parts parts = {&key, &image, &signing_keys};
 	int rc;
 
 	if (!replace && file_exists(path))
 		return error_raisef(err, ERR_LAB,
 		    "The file %s already exists. Add --replace to overwrite it", path);
 	rc = signing_keys_pack(estate->store, &signing_keys, err);
+	parts.saved_at = store_monotonic_now(estate->store);
 	if (rc == 0)
 		rc = store_image_open(estate->store, &image, err);
 	if (rc == 0) {
 		rc = store_estate_key(estate->store, &key, err);
 		if (rc == 0)
-			rc = snapshot_write(store_home(estate->store), path, replace, owner, &key,
-			    &image, &signing_keys, err);
+			rc = snapshot_write_parts(
+			    store_home(estate->store), path, replace, owner, &parts, err);
 		store_image_close(estate->store);
 	}
 	secret_done(&key);
@@ -134,6 +137,7 @@ struct snapshot {
 	struct source file;
 	struct secret key, signing_keys;
 	uint64_t image_at, image_len;
+	int64_t saved_at;
 };
 
 /* Reads from the snapshot's database image, or from the signing keys that follow it. */
@@ -162,10 +166,10 @@ static int read_magic(
 	if (len == 0 || len > 9 || version[len] != '\n')
 		return refuse(
 		    path, "it is not a localhsm snapshot, or its first line is damaged", err);
-	if (len != 1 || (*version != VERSION_PLAIN && *version != VERSION_WITH_KEYS))
+	if (len != 1 || *version < VERSION_PLAIN || *version > VERSION_WITH_TIME)
 		return error_raisef(err, ERR_LAB,
 		    "Cannot load %s: the snapshot has format version %.*s, but this release of "
-		    "localhsm supports only versions 1 and 2",
+		    "localhsm supports only versions 1 to 3",
 		    path, (int)len, version);
 	*behind = sizeof(magic) + len;
 	return 0;
@@ -215,6 +219,8 @@ static int read_head(
 		return rc;
 	bytes_reader_init(&reader, head->data, head->len);
 	reader.at = behind;
+	if (head->data[sizeof(magic) - 1] == VERSION_WITH_TIME)
+		snapshot->saved_at = (int64_t)bytes_read_u64(&reader);
 	key = bytes_read_blob(&reader, &key_len);
 	snapshot->image_len = bytes_read_u64(&reader);
 	snapshot->image_at = reader.at;
@@ -223,7 +229,7 @@ static int read_head(
 	    left - CRYPTO_SHA256_LEN < snapshot->image_len)
 		return refuse(path, "it is truncated, or its header is damaged", err);
 	left -= CRYPTO_SHA256_LEN + snapshot->image_len;
-	if (left > (head->data[sizeof(magic) - 1] == VERSION_WITH_KEYS ? SIGNING_KEYS_MAX : 0))
+	if (left > (head->data[sizeof(magic) - 1] == VERSION_PLAIN ? 0 : SIGNING_KEYS_MAX))
 		return refuse(path, "it has extra data at the end, or its header is damaged", err);
 	if (secret_set(&snapshot->key, key, key_len) != 0 ||
 	    (left > 0 && secret_resize(&snapshot->signing_keys, (size_t)left) != 0))
@@ -281,6 +287,8 @@ static int place(struct store_loading *loading, const char *path, struct snapsho
 
 	if (rc == 0)
 		rc = estate_check(store, contents, err);
+	if (rc == 0)
+		rc = snapshot_resume_clock(store, snapshot->saved_at, err);
 	/* From here on it goes through. */
 	if (rc == 0)
 		rc = ports_check_interrupt(ports, err);

@@ -11,7 +11,8 @@
 #include <sqlite3.h>
 #include <sys/stat.h>
 
-#define KEY_AT (sizeof("localhsm snapshot 1\n") - 1 + 4)
+#define TIME_AT (sizeof("localhsm snapshot 3\n") - 1)
+#define KEY_AT (TIME_AT + 8 + 4)
 #define DIGEST_LEN CRYPTO_SHA256_LEN
 
 static char cluster_id[RESOURCE_ID_MAX + 1], ip[16];
@@ -230,6 +231,65 @@ static void write_with_digest(struct secret *file)
 	write_file(file, file->len);
 }
 
+#define DAY (86400 * SECOND)
+
+static int64_t monotonic_now(void)
+{
+	return store_monotonic_now(estate_store(estate));
+}
+
+START_TEST(nothing_ages_inside_a_snapshot)
+{
+	int64_t saved_at;
+
+	/* The estate is idle for an hour, so its database doesn't know when it was saved. */
+	machine.now += 3600 * SECOND;
+	saved_at = monotonic_now();
+	succeed(snapshot_save(estate, beside("file"), true, NULL, &err));
+	machine.now += (_i == 0 ? 400 : -400) * DAY;
+	succeed(load("file", true));
+	reopen();
+	ck_assert_int_eq(estate_now(estate), machine.now);
+	ck_assert_int_eq(monotonic_now(), saved_at);
+	machine.now += DAY;
+	ck_assert_int_eq(monotonic_now(), saved_at + DAY);
+
+	succeed(snapshot_save(estate, beside("file"), true, NULL, &err));
+	machine.now += 30 * DAY;
+	succeed(load("file", true));
+	reopen();
+	ck_assert_int_eq(monotonic_now(), saved_at + DAY);
+}
+END_TEST
+
+/* The second iteration also removes the stored time, which the first release didn't have. */
+START_TEST(a_file_without_a_time_is_dated_by_its_contents)
+{
+	const int64_t saved_at = monotonic_now();
+	struct secret file = SECRET_INIT;
+	sqlite3 *db;
+
+	ck_assert_int_eq(sqlite3_open(beside("estate.db"), &db), SQLITE_OK);
+	if (_i == 1)
+		ck_assert_int_eq(sqlite3_exec(db, "DELETE FROM setting WHERE name = 'clock-mark'",
+				     NULL, NULL, NULL),
+		    SQLITE_OK);
+	sqlite3_close(db);
+	succeed(snapshot_save(estate, beside("file"), true, NULL, &err));
+	read_file(&file);
+	file.data[TIME_AT - 2] = '1';
+	memmove(file.data + TIME_AT, file.data + TIME_AT + 8, file.len - TIME_AT - 8);
+	ck_assert_int_eq(secret_resize(&file, file.len - 8), 0);
+	write_with_digest(&file);
+	secret_done(&file);
+	machine.now += 400 * DAY;
+	succeed(load("other", true));
+	reopen();
+	ck_assert_int_eq(estate_now(estate), machine.now);
+	ck_assert_int_le(llabs(monotonic_now() - saved_at), 60 * SECOND);
+}
+END_TEST
+
 START_TEST(a_key_of_another_estate_is_refused)
 {
 	struct secret file = SECRET_INIT;
@@ -424,6 +484,8 @@ int main(void)
 	tcase_add_test(cases, nothing_is_replaced_unasked);
 	tcase_add_test(cases, a_file_that_was_cut_off_is_refused);
 	tcase_add_test(cases, a_file_that_was_changed_is_refused);
+	tcase_add_loop_test(cases, nothing_ages_inside_a_snapshot, 0, 2);
+	tcase_add_loop_test(cases, a_file_without_a_time_is_dated_by_its_contents, 0, 2);
 	tcase_add_test(cases, a_key_of_another_estate_is_refused);
 	tcase_add_loop_test(cases, an_estate_that_was_altered_is_refused, 0, ARRAY_LENGTH(edits));
 	tcase_add_test(cases, a_key_that_was_exchanged_is_not_saved);
