@@ -67,7 +67,7 @@ static inline const char *trial_fault_name(enum trial_fault fault)
 /*
  * Name of the file that logs how the command's calls ended. Each line has these tab-separated
  * fields: an enum trial_event, the process ID, the thread ID, the program name, and the event's
- * text. Since 0.7.0, a space and the Unix session ID follow the thread ID.
+ * text. A space and the Unix session ID follow the thread ID.
  */
 #define TRIAL_EVENTS "events"
 /*
@@ -81,9 +81,8 @@ static inline const char *trial_fault_name(enum trial_fault fault)
  */
 #define TRIAL_PASSWORDS "passwords"
 /*
- * Name of the file that stores fingerprints (struct trial_password) of the keys that the command
- * under test has wrapped. Each wrapped key has three fingerprints, one each for its binary, base64,
- * and hex encodings.
+ * Name of the file that records each key that the command under test has wrapped (struct
+ * trial_wrap).
  */
 #define TRIAL_WRAPS "wraps"
 /*
@@ -131,8 +130,6 @@ enum trial_event {
 	EVENT_SEARCH = 'F',  /* A search for keys was attempted. */
 	EVENT_SESSION = 'S', /* A PKCS #11 session was opened. */
 	EVENT_RANDOM = 'R',  /* An HSM generated random numbers. */
-	/* A key was wrapped. The text is its reference and the wrapping key's, in decimal. */
-	EVENT_WRAP = 'W',
 	EVENT_NEW_HSM = 'H', /* A CreateHsm call succeeded. The text is the HSM's ID. */
 	/*
 	 * An active HSM was deleted while another HSM in its cluster was being created. The text
@@ -150,7 +147,6 @@ enum trial_library {
 	USES_LIBP11,
 	USES_PYKCS11,
 	USES_SUNPKCS11,
-	USES_OLD_LIBRARY, /* A library from 0.6.0, which doesn't say which one it is. */
 	TRIAL_LIBRARIES
 };
 
@@ -161,12 +157,7 @@ enum password_use { PASSWORD_SET, PASSWORD_ACCEPTED, PASSWORD_REFUSED };
  * under test for the password, without having to store the password itself.
  */
 struct trial_password {
-	/*
-	 * Identifies what was fingerprinted:
-	 * - For a password, the first bytes of its salt, which identify the HSM user's record.
-	 * - For a wrapped key, the key reference.
-	 */
-	uint64_t verifier;
+	uint64_t verifier;    /* the first bytes of the salt, which identify the user's record */
 	uint64_t fingerprint; /* PASSWORD_FINGERPRINT() of the password's rolling hash */
 	uint32_t len;
 	uint32_t use; /* how the password was used (enum password_use) */
@@ -177,6 +168,17 @@ struct trial_password {
  */
 #define PASSWORD_FACTOR UINT64_C(0x9e3779b97f4a7c15)
 #define PASSWORD_FINGERPRINT(sum) ((sum)*PASSWORD_FACTOR >> 24)
+
+#define TRIAL_DIGEST_LEN 32
+#define TRIAL_WRAP_ENCODINGS 3
+
+struct trial_wrap {
+	uint64_t reference; /* The reference of the key that was wrapped. */
+	/* These digests identify the material of both keys. See struct wrapped_key. */
+	unsigned char payload[TRIAL_DIGEST_LEN], wrapping_key[TRIAL_DIGEST_LEN];
+	/* The fingerprints of the export's first bytes in binary, base64, and hex. */
+	struct trial_password encodings[TRIAL_WRAP_ENCODINGS];
+};
 
 struct trial_port {
 	void (*begin)(struct trial_change *change);
@@ -191,11 +193,9 @@ struct trial_port {
 	 */
 	void (*password)(
 	    enum password_use use, const struct secret *password, const unsigned char *salt);
-	/*
-	 * Optional callback that is called when a key is wrapped. It records the key reference and
-	 * a fingerprint of the wrapped data.
+	/* Optional callback that fills in the fingerprints of a wrapped key, and records the wrap.
 	 */
-	void (*wrapped)(uint64_t reference, const unsigned char *data, size_t len);
+	void (*wrapped)(struct trial_wrap *wrap, const unsigned char *data, size_t len);
 	/* Optional callback that adds a line to TRIAL_EVENTS. */
 	void (*event)(enum trial_event event, const char *text);
 };

@@ -391,6 +391,9 @@ struct drill {
 	struct drill_names untested;
 	/* If the baseline looked only in the wrong Regions and used no HSM, this text says so. */
 	const char *wrong_region;
+	/* The number of keys that the baseline deleted after an export that the drill can't read.
+	 */
+	size_t n_unreadable_exports;
 	unsigned limit_seconds;         /* The time limit for each run of the command. */
 	unsigned baseline_milliseconds; /* The duration of the first baseline run. */
 	/*
@@ -408,7 +411,7 @@ struct drill {
 	/*
 	 * The tested command runs in a sandbox that restricts file and network access. This message
 	 * describes the first operation that the sandbox blocked, and names the trial. It is NULL
-	 * if no run's output showed such an operation.
+	 * if no run reported such an operation.
 	 */
 	const char *obstacle;
 	/* The warnings about original files that changed during the drill. */
@@ -528,6 +531,7 @@ struct drill_view {
  * - Every result is less severe than the 'fail_on' threshold.
  * - Every request that was selected for testing was tested.
  * - At least one fault was injected.
+ * - The drill could read the baseline's exports, and saw no operation that it had blocked.
  *
  * If the threshold is turned off, the command passes unless the drill was interrupted.
  */

@@ -132,45 +132,40 @@ static void end_change(const struct trial_change *change, bool is_made)
 		kill_trial();
 }
 
-static void record_fingerprint(
-    const char *file, struct trial_password record, const unsigned char *value, size_t len)
+static struct trial_password fingerprint_of(const unsigned char *value, size_t len)
 {
 	uint64_t sum = 0;
 
 	for (size_t i = 0; i < len; i++)
 		sum = sum * PASSWORD_FACTOR + value[i];
-	record.len = (uint32_t)len;
-	record.fingerprint = PASSWORD_FINGERPRINT(sum);
-	(void)append(file, (const char *)&record, sizeof(record));
+	return (struct trial_password){
+	    .fingerprint = PASSWORD_FINGERPRINT(sum), .len = (uint32_t)len};
 }
 
 static void record_password(
     enum password_use use, const struct secret *password, const unsigned char *salt)
 {
-	struct trial_password record = {.use = use};
+	struct trial_password record = fingerprint_of(password->data, password->len);
 
+	record.use = use;
 	memcpy(&record.verifier, salt, sizeof(record.verifier));
-	record_fingerprint(TRIAL_PASSWORDS, record, password->data, password->len);
+	(void)append(TRIAL_PASSWORDS, (const char *)&record, sizeof(record));
 }
 
-/*
- * Records three fingerprints of a wrapped key's first bytes, one for each encoding: binary, base64,
- * and hex.
- */
-static void record_wrapped_key(uint64_t reference, const unsigned char *data, size_t len)
+static void record_wrapped_key(struct trial_wrap *wrap, const unsigned char *data, size_t len)
 {
-	static void (*const forms[])(struct bytes *, const void *, size_t) = {
-	    bytes_append, bytes_append_base64, bytes_append_hex};
+	static void (*const encoders[TRIAL_WRAP_ENCODINGS])(struct bytes *, const void *,
+	    size_t) = {bytes_append, bytes_append_base64, bytes_append_hex};
 
-	for (size_t i = 0; len >= WRAPPED_START && i < ARRAY_LENGTH(forms); i++) {
+	for (size_t i = 0; len >= WRAPPED_START && i < ARRAY_LENGTH(encoders); i++) {
 		struct bytes text = BYTES_INIT;
 
-		forms[i](&text, data, WRAPPED_START);
+		encoders[i](&text, data, WRAPPED_START);
 		if (!bytes_failed(&text))
-			record_fingerprint(TRIAL_WRAPS,
-			    (struct trial_password){.verifier = reference}, text.data, text.len);
+			wrap->encodings[i] = fingerprint_of(text.data, text.len);
 		bytes_done(&text);
 	}
+	(void)append(TRIAL_WRAPS, (const char *)wrap, sizeof(*wrap));
 }
 
 /* If the shared object is a known wrapper of PKCS #11, stores it in '*library' and returns 1. */

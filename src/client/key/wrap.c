@@ -167,14 +167,13 @@ static int wrap_for_keeper(struct connection *connection, struct wrapping *wrapp
 
 static void note_success(const struct ports *ports, const struct wrapped_key *wrapped)
 {
-	char references[48];
+	struct trial_wrap record = {.reference = wrapped->payload_reference};
 
 	if (!ports->trial || !ports->trial->wrapped)
 		return;
-	snprintf(references, sizeof(references), "%" PRIu64 " %" PRIu64, wrapped->payload_reference,
-	    wrapped->wrapping_reference);
-	trial_note(ports, EVENT_WRAP, references);
-	ports->trial->wrapped(wrapped->payload_reference, wrapped->data.data, wrapped->data.len);
+	memcpy(record.payload, wrapped->payload_digest, sizeof(record.payload));
+	memcpy(record.wrapping_key, wrapped->wrapping_digest, sizeof(record.wrapping_key));
+	ports->trial->wrapped(&record, wrapped->data.data, wrapped->data.len);
 }
 
 static void note_failure(const struct connection *connection)

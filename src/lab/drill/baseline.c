@@ -59,9 +59,11 @@ static int explain_status(struct setup *setup, const struct drill_run *run, stru
 	const char *message = find_last_message(run->output);
 	const bool has_started =
 	    run->status != STATUS_NOT_FOUND && run->status != STATUS_NOT_EXECUTABLE;
-	bool is_strict_only = false;
-	const int rc = has_started ? works_without_strict_mode(setup, &is_strict_only, err) : 0;
+	bool is_strict_only = false, has_lag = false;
+	int rc = waits_read_lag(setup, 0, &has_lag, err);
 
+	if (rc == 0 && has_started)
+		rc = works_without_strict_mode(setup, &is_strict_only, err);
 	if (rc != 0)
 		return rc;
 	if (has_started && !is_strict_only)
@@ -88,6 +90,11 @@ static int explain_status(struct setup *setup, const struct drill_run *run, stru
 		    " Asynchronous operations take time in this drill, so the command must wait "
 		    "for "
 		    "them. If the command succeeds with '--lag none', a wait is missing");
+	else if (has_lag)
+		error_append(err,
+		    " The command reset the estate or changed its lag, so asynchronous operations "
+		    "took time. If the command succeeds when it then runs 'localhsm set lag none', "
+		    "a wait is missing");
 	else
 		error_append(err,
 		    " Make sure that the command succeeds when you run it with 'localhsm run -- "
@@ -98,11 +105,9 @@ static int explain_status(struct setup *setup, const struct drill_run *run, stru
 
 static int explain_failure(struct setup *setup, const struct drill_run *run, struct error *err)
 {
-	const char *obstacle = obstacles_find(setup, setup->n_baseline_runs - 1).explanation;
-
-	if (obstacle && run->status != STATUS_NOT_EXECUTABLE)
-		return error_raisef(
-		    err, ERR_RUN, "The command failed before any fault was injected. %s", obstacle);
+	if (run->obstacle[0] != '\0' && run->status != STATUS_NOT_EXECUTABLE)
+		return error_raisef(err, ERR_RUN,
+		    "The command failed before any fault was injected. %s", run->obstacle);
 	if (run->timed_out)
 		return error_raisef(err, ERR_RUN,
 		    "The drill stopped the command before injecting any faults. The command either "
@@ -114,7 +119,7 @@ static int explain_failure(struct setup *setup, const struct drill_run *run, str
 		return error_raisef(err, ERR_RUN,
 		    "The drill ran the command twice to get a baseline. The first run succeeded, "
 		    "but the second run failed with exit status %d. The command may depend on a "
-		    "file that all runs share, such as one in /var. Keep the command's state in "
+		    "file that all runs share, such as one in /tmp. Keep the command's state in "
 		    "the working directory",
 		    run->status);
 	return explain_status(setup, run, err);
@@ -300,7 +305,7 @@ int baseline_run(
 	if (rc == 0)
 		rc = changes_read(setup, drill, err);
 	if (rc == 0)
-		rc = exports_learn(setup, err);
+		rc = exports_learn(setup, drill, err);
 	if (rc == 0)
 		rc = outputs_learn(setup, err);
 	if (rc == 0)

@@ -99,7 +99,6 @@ static const struct journal_command *find_command(
 	return NULL;
 }
 
-/* The library of an older release doesn't log the reference. */
 static uint64_t deleted_key(char *const columns[COLUMNS])
 {
 	return strtoull(columns[ENTRY] + strcspn(columns[ENTRY], " "), NULL, 10);

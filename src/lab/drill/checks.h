@@ -16,12 +16,11 @@
  */
 #define TRACE_MAX 64
 
-/*
- * Reads the fingerprints of the passwords or wrapped keys that were used in a trial. 'file' is
- * TRIAL_PASSWORDS or TRIAL_WRAPS. The records are allocated from 'setup->pool'.
- */
-MUST_CHECK int traces_read(const struct setup *setup, size_t number, const char *file,
-    struct password_notes *notes, struct error *err);
+/* These functions allocate a trial's records from 'setup->pool'. */
+MUST_CHECK int traces_read_passwords(
+    const struct setup *setup, size_t number, struct password_notes *notes, struct error *err);
+MUST_CHECK int traces_read_wraps(
+    const struct setup *setup, size_t number, struct wraps *wraps, struct error *err);
 /*
  * Returns true if the password or wrapped key appears in any of the trial's files, including its
  * temporary files.
@@ -35,8 +34,11 @@ bool trace_was_in_original_files(const struct setup *setup, const struct trial_p
 
 /* exports.c */
 
-/* Records how many keys the tested command exports. Call this after the first baseline run. */
-MUST_CHECK int exports_learn(struct setup *setup, struct error *err);
+/*
+ * Records how the tested command exports keys, and whether the drill can read those exports. Call
+ * this after the first baseline run.
+ */
+MUST_CHECK int exports_learn(struct setup *setup, struct drill *drill, struct error *err);
 /*
  * Checks whether the injected fault made the tested command delete a key without exporting it.
  * Reports a lost key if the baseline exported that key.

@@ -15,7 +15,7 @@
 
 enum event_column { TYPE, PROCESS, THREAD, PROGRAM, TEXT, COLUMNS };
 
-static void visit_line(char *line, event_fn *visit, void *context)
+static int visit_line(char *line, event_fn *visit, void *context, struct error *err)
 {
 	char *columns[COLUMNS], *session;
 	struct event event;
@@ -23,15 +23,21 @@ static void visit_line(char *line, event_fn *visit, void *context)
 	for (enum event_column column = TYPE; column < COLUMNS; column++)
 		columns[column] = strsep(&line, "\t\n");
 	if (!columns[TEXT])
-		return;
+		return 0;
 	event = (struct event){.type = (enum trial_event)columns[TYPE][0],
 	    .process = strtol(columns[PROCESS], NULL, 10),
 	    .thread = strtol(columns[THREAD], &session, 10),
 	    .program = columns[PROGRAM],
 	    .text = columns[TEXT]};
-	event.is_old = *session == '\0';
+	/* A library that omits the session doesn't report its version either. */
+	if (*session == '\0')
+		return error_raise(err, ERR_RUN,
+		    "The drill stopped, because a process loaded a CloudHSM library from another "
+		    "version of localhsm. Use the libraries that 'localhsm env' shows. To find an "
+		    "old JAR file in Maven's cache, run 'localhsm doctor'");
 	event.session = strtol(session, NULL, 10);
 	visit(context, &event);
+	return 0;
 }
 
 int events_read(const char *path, long *offset, event_fn *visit, void *context, struct error *err)
@@ -42,7 +48,7 @@ int events_read(const char *path, long *offset, event_fn *visit, void *context, 
 	size_t size = 0;
 	int rc = 0;
 
-	while (is_read) {
+	while (rc == 0 && is_read) {
 		const ssize_t len = getline(&line, &size, file);
 
 		/* A running process may have written only the beginning of the last line. */
@@ -51,7 +57,7 @@ int events_read(const char *path, long *offset, event_fn *visit, void *context, 
 			break;
 		}
 		*offset += len;
-		visit_line(line, visit, context);
+		rc = visit_line(line, visit, context, err);
 	}
 	if (!is_read)
 		rc = error_raisef(err, ERR_RUN, "Cannot read %s: %s", path, strerror(errno));

@@ -8,16 +8,13 @@ struct event {
 	enum trial_event type;
 	long process, thread, session;
 	const char *program, *text; /* These strings are valid only during the visit. */
-	bool is_old; /* True if a library from 0.6.0 wrote the event, which then has no session. */
 };
-#define OLD_LIBRARY_NOTICE                                                                         \
-	"A process loaded a CloudHSM library from an earlier release of localhsm, which lacks "    \
-	"the newer checks. To find an old JAR file in Maven's cache, run 'localhsm doctor'"
 
 typedef void event_fn(void *context, const struct event *event);
 /*
  * Calls 'visit' for each event in the file 'path', starting at the byte '*offset'. It then advances
- * the offset, so that a later call visits only the new events. Fails with ERR_RUN.
+ * the offset, so that a later call visits only the new events. Fails with ERR_RUN, also
+ * if a library of another version wrote an event that can't be parsed.
  */
 MUST_CHECK int events_read(
     const char *path, long *offset, event_fn *visit, void *context, struct error *err);

@@ -122,10 +122,8 @@ struct obstacles {
 	/* True if a rename or hard link failed because it crossed a mount point. */
 	bool crosses_mounts;
 };
-/* Searches a trial's output for errors that the sandbox caused. */
+/* Searches a trial's output and files for errors that the sandbox caused. */
 struct obstacles obstacles_find(const struct setup *setup, size_t number);
-/* Explains an operation that the sandbox might have blocked in a run, or returns NULL. */
-const char *obstacles_describe(const struct setup *setup, size_t number);
 /*
  * Returns general troubleshooting advice for a failure that the sandbox might have caused. Use this
  * if no specific error was recognized in the command's output.

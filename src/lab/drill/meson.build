@@ -23,6 +23,7 @@ sources = files(
   'isolation/landlock.c',
   'isolation/links.c',
   'isolation/listing.c',
+  'isolation/messages.c',
   'isolation/mirror.c',
   'isolation/mounts.c',
   'isolation/obstacles.c',

@@ -41,24 +41,18 @@ struct work_done {
 	size_t n_callers;
 };
 
-/* Counts the keys that the command deleted, in the baseline or in a trial. */
+/* The successful wraps of one trial, in chronological order. */
+struct wraps {
+	const struct trial_wrap *items;
+	size_t count;
+};
+
+/* Describes the keys that the command wrapped and deleted, in the baseline or in a trial. */
 struct exports {
+	struct wraps wraps;
 	size_t n_deleted; /* The deletion requests, except those for 'unexported_labels'. */
-	size_t n_wrapped; /* The deleted keys that the command wrapped. */
-	size_t n_saved;   /* The deleted keys whose wrapped form is in the command's files. */
-};
-
-/* Counts the envelope keys, which are the session keys that are needed to unwrap a deleted key. */
-struct envelopes {
-	size_t n_used;
-	size_t n_wrapped; /* The envelope keys that the command wrapped in turn. */
-	size_t n_saved;   /* The envelope keys whose wrapped form is in the command's files. */
-};
-
-/* A key that exists before the command runs, and that the baseline wraps and deletes. */
-struct exported_key {
-	uint64_t reference;
-	bool is_saved; /* True if the key's wrapped form is in the baseline's files. */
+	struct exported_key *keys; /* See checks/exports.c. */
+	size_t n_keys;
 };
 
 /* Contains the settings that all trials share, and the results of the baseline runs. */
@@ -90,15 +84,6 @@ struct setup {
 	/* The output files that the tested command writes in every baseline run. */
 	struct drill_names outputs;
 	struct exports exports;
-	struct envelopes envelopes;
-	/*
-	 * True if the baseline exports none of the session keys under which it wraps deleted keys.
-	 * Those are then likely public keys, so any exported session key might be their private
-	 * key.
-	 */
-	bool has_public_envelopes;
-	struct exported_key *exported_keys;
-	size_t n_exported_keys;
 	/*
 	 * The labels of the keys that the baseline deletes without wrapping them, such as transport
 	 * keys. An empty string matches every deletion that selects its key without a label.
@@ -194,6 +179,9 @@ void logins_compare(struct drill *drill);
 
 /* waits.c */
 
+/* Finds out whether operations take time in a run's estate, which the command can replace. */
+MUST_CHECK int waits_read_lag(
+    const struct setup *setup, size_t number, bool *has_lag, struct error *err);
 /* After the baseline runs, finds out whether the command needs the trial DRILL_WAITS. */
 MUST_CHECK int waits_learn(struct setup *setup, struct drill *drill, struct error *err);
 /* In a worker, returns the settings for a trial, with more time if the command has to wait. */

@@ -18,7 +18,6 @@
 #include "base/ports.h"
 #include "lab/drill/isolation.h"
 #include "lab/drill/service.h"
-#include "lab/run-diagnostics.h"
 #include "lab/run.h"
 #include "localhsm/estate.h"
 #include "localhsm/waits.h"
@@ -179,7 +178,7 @@ static int prepare(struct setup *setup, struct error *err)
 		rc = drill_state_read(estate, NULL, NULL, &setup->start, err);
 	if (rc == 0)
 		rc = estate_lag_setting(estate, &lag, err);
-	setup->has_lag = lag == LAG_SETTING_SHORT || lag == LAG_SETTING_REALISTIC;
+	setup->has_lag = lag != LAG_SETTING_NONE;
 	setup->start_time = rc == 0 ? estate_now(estate) : 0;
 	estate_close(estate);
 	return rc;
@@ -364,13 +363,12 @@ int drill_run(const struct drill_request *request, struct drill *drill, struct b
 	rc = request->service.request ? drill_service(&setup, drill, explanation, err)
 				      : drill_script(&setup, drill, explanation, err);
 	logins_compare(drill);
-	run_relay_mismatches(request->workspace, request->warn, request->warn_context);
 	if (file_exists_in(request->workspace, AWS_SUBSTITUTE_MARKER))
 		request->warn(request->warn_context, AWS_SUBSTITUTE_NOTICE);
 	drop_unused_trials(request, drill);
 	drill->obstacle = setup.obstacle;
-	/* If the drill failed before any trial, its error message explains the obstacle. */
-	if (drill->obstacle && (rc == 0 || drill->n_trials > 0))
+	/* A report names the obstacle, and so does an error that precedes the trials. */
+	if (drill->obstacle && rc != 0 && rc != ERR_INTERRUPTED && drill->n_trials > 0)
 		request->warn(request->warn_context, drill->obstacle);
 	drill->has_lag = setup.has_lag;
 	drill->untraced_users = setup.passwords.untraced_users;

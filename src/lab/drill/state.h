@@ -73,6 +73,9 @@ bool drill_state_has_key(const struct drill_state *state, uint64_t reference);
  * material still exists in a cluster or in KMS.
  */
 bool drill_state_has_material(const struct drill_state *state, uint64_t reference);
+/* Returns true if a cluster or KMS has the secret or private key with this digest. */
+bool drill_state_has_digest(
+    const struct drill_state *state, const unsigned char digest[TRIAL_DIGEST_LEN]);
 /*
  * Returns the number of secret and private keys that existed before the tested command ran, but no
  * longer exist in any cluster or in KMS.

@@ -12,7 +12,6 @@
 #include "lab/drill/checks.h"
 #include "lab/drill/isolation.h"
 #include "lab/drill/service.h"
-#include "lab/run-diagnostics.h"
 #include "lab/run.h"
 #include "localhsm/estate.h"
 
@@ -62,7 +61,7 @@ int trial_read_state(
 	int rc = trial_open_estate(setup, number, &estate, err);
 
 	if (rc == 0)
-		rc = traces_read(setup, number, TRIAL_PASSWORDS, &notes, err);
+		rc = traces_read_passwords(setup, number, &notes, err);
 	if (rc == 0)
 		rc = drill_state_read(estate, setup->start, &notes, state, err);
 	estate_close(estate);
@@ -330,7 +329,6 @@ void trial_run_in_worker(const struct setup *setup, size_t number, struct drill_
 
 	trial->milliseconds = (unsigned)(drill_monotonic_ms() - began);
 	keep_in_workspace(setup, number, AWS_SUBSTITUTE_MARKER);
-	keep_in_workspace(setup, number, MISMATCHES_FILE);
 	/* Keep the directory of a baseline run, because the parent process reads it later. */
 	(void)trial_path(setup, number, "", path);
 	if (number >= BASELINE_RUNS_MAX)

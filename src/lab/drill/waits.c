@@ -60,6 +60,19 @@ static int find_early_deletion(
 	return rc;
 }
 
+int waits_read_lag(const struct setup *setup, size_t number, bool *has_lag, struct error *err)
+{
+	enum lag_setting lag = LAG_SETTING_NONE;
+	struct estate *estate = NULL;
+	int rc = trial_open_estate(setup, number, &estate, err);
+
+	if (rc == 0)
+		rc = estate_lag_setting(estate, &lag, err);
+	estate_close(estate);
+	*has_lag = lag != LAG_SETTING_NONE;
+	return rc;
+}
+
 int waits_learn(struct setup *setup, struct drill *drill, struct error *err)
 {
 	struct asynchronous_calls calls = {NULL, NULL};

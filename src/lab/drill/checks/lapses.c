@@ -50,8 +50,6 @@ static void add_event(void *context, const struct event *event)
 		caller = POOL_ADD(log->pool, log->work.callers, log->work.n_callers);
 		*caller = (struct caller){event->process, pool_text(log->pool, event->program)};
 	}
-	if (event->is_old)
-		log->library = caller->library = USES_OLD_LIBRARY;
 	if (event->type == EVENT_FAULT) {
 		log->faulted_process = event->process;
 		log->faulted_thread = event->thread;
@@ -99,8 +97,6 @@ int lapses_learn(struct setup *setup, struct drill *drill, struct error *err)
 		setup->work[run] = log.work;
 		if (run == 0)
 			*untested = log.untested;
-		if (run == 0 && log.library == USES_OLD_LIBRARY)
-			setup->request->warn(setup->request->warn_context, OLD_LIBRARY_NOTICE);
 	}
 	for (size_t i = 0; i < drill->n_reads; i++) {
 		if (drill->reads[i].is_operation)

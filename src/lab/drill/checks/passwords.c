@@ -202,7 +202,7 @@ int passwords_learn(struct setup *setup, struct error *err)
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(baseline->runs); i++)
-		rc = traces_read(setup, i, TRIAL_PASSWORDS, &baseline->runs[i], err);
+		rc = traces_read_passwords(setup, i, &baseline->runs[i], err);
 	if (rc != 0)
 		return rc;
 	baseline->untraced_users = baseline->locked_clusters = (struct drill_names){.count = 0};
@@ -231,7 +231,7 @@ int passwords_check(const struct setup *setup, size_t number, size_t last_run,
     const struct drill_state *state, struct drill_trial *trial, struct error *err)
 {
 	struct password_check c = {setup, number};
-	const int rc = traces_read(setup, number, TRIAL_PASSWORDS, &c.notes, err);
+	const int rc = traces_read_passwords(setup, number, &c.notes, err);
 
 	if (rc != 0)
 		return rc;

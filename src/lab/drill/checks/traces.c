@@ -112,18 +112,41 @@ bool trace_was_in_original_files(const struct setup *setup, const struct trial_p
 	return search.is_found;
 }
 
-int traces_read(const struct setup *setup, size_t number, const char *file,
-    struct password_notes *notes, struct error *err)
+/* Reads one of a trial's files as an array of records that have the given size. */
+static int read_records(const struct setup *setup, const char *path, size_t size, void **items,
+    size_t *count, struct error *err)
 {
 	struct bytes text = BYTES_INIT;
-	char path[PATH_MAX];
-	const int rc = file_read(trial_path(setup, number, file, path), NOTES_MAX, &text, err);
-	const size_t count = text.len / sizeof(*notes->items);
-	struct trial_password *items = pool_array(setup->pool, count, sizeof(*items));
+	const int rc = file_read(path, NOTES_MAX, &text, err);
 
-	if (items && count > 0)
-		memcpy(items, text.data, count * sizeof(*items));
-	*notes = (struct password_notes){items, items ? count : 0};
+	*items = pool_array(setup->pool, text.len / size, size);
+	*count = *items ? text.len / size : 0;
+	if (*count > 0)
+		memcpy(*items, text.data, *count * size);
 	bytes_done(&text);
 	return rc == 0 ? pool_check(setup->pool, err) : rc;
+}
+
+int traces_read_passwords(
+    const struct setup *setup, size_t number, struct password_notes *notes, struct error *err)
+{
+	char path[PATH_MAX];
+	void *items = NULL;
+	const int rc = read_records(setup, trial_path(setup, number, TRIAL_PASSWORDS, path),
+	    sizeof(*notes->items), &items, &notes->count, err);
+
+	notes->items = items;
+	return rc;
+}
+
+int traces_read_wraps(
+    const struct setup *setup, size_t number, struct wraps *wraps, struct error *err)
+{
+	char path[PATH_MAX];
+	void *items = NULL;
+	const int rc = read_records(setup, trial_path(setup, number, TRIAL_WRAPS, path),
+	    sizeof(*wraps->items), &items, &wraps->count, err);
+
+	wraps->items = items;
+	return rc;
 }

@@ -230,6 +230,30 @@ void directories_find(const struct setup *setup, struct private_directories *fou
 	array_sort(found->items, found->count, sizeof(*found->items), by_path);
 }
 
+void directories_find_writable(const struct setup *setup, struct drill_names *writable)
+{
+	const struct isolation *isolation = setup->isolation;
+	const char *const usual[] = {
+	    "/dev", "/proc", "/sys", "/tmp", "/var/tmp", "/dev/shm", "/run/lock"};
+	const char *const own[] = {find_variable(setup, "TMPDIR="),
+	    find_variable(setup, "XDG_RUNTIME_DIR="), setup->request->workspace};
+	char real[PATH_MAX];
+
+	for (size_t i = 0; i < ARRAY_LENGTH(usual); i++) {
+		if (realpath(usual[i], real) && !trees_contain(writable, real))
+			drill_names_add(setup->pool, writable, real);
+	}
+	for (size_t i = 0; i < ARRAY_LENGTH(own); i++) {
+		if (own[i] && realpath(own[i], real) && !trees_contain(writable, real) &&
+		    (directory_is_public(real) || !directory_is_common(real)))
+			drill_names_add(setup->pool, writable, real);
+	}
+	for (size_t i = 0; i < isolation->n_named; i++) {
+		if (!trees_contain(writable, isolation->shared.items[i]))
+			drill_names_add(setup->pool, writable, isolation->shared.items[i]);
+	}
+}
+
 const struct private_directory *directories_containing(
     const struct private_directories *directories, const char *path)
 {
@@ -255,6 +279,20 @@ bool path_is_mounted(const struct isolation *isolation, const char *path)
 
 	return outer ? outer->is_mounted
 		     : isolation->has_mounts && path_within(isolation->directory, path);
+}
+
+bool path_is_shared(const struct isolation *isolation, const char *path)
+{
+	const struct drill_names named = {isolation->shared.items, isolation->n_named};
+
+	return trees_contain(&named, path) || (trees_contain(&isolation->writable, path) &&
+						  !trees_contain(&isolation->guarded, path));
+}
+
+bool path_is_off_limits(const struct isolation *isolation, const char *path)
+{
+	return (isolation->has_mounts || isolation->landlock.protects_files) &&
+	       !trees_contain(&isolation->writable, path);
 }
 
 bool directory_is_guarded(const struct private_directory *directory)

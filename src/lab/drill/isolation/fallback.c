@@ -52,7 +52,8 @@ int fallback_share_named(const struct setup *setup, struct error *err)
 		if (protected)
 			return error_raisef(err, ERR_RUN,
 			    "Cannot use the original of %s, because the drill always protects %s. "
-			    "Pass --use-original the target of a link that leads elsewhere",
+			    "Pass --use-original a path that is neither inside nor above that "
+			    "directory",
 			    obstacles_quote_path(setup->pool, named),
 			    obstacles_quote_path(setup->pool, protected));
 		drill_names_add(setup->pool, &isolation->shared, real);
@@ -61,13 +62,18 @@ int fallback_share_named(const struct setup *setup, struct error *err)
 	return 0;
 }
 
+bool fallback_can_share(const struct isolation *isolation, const char *path)
+{
+	return !find_protected(isolation, path);
+}
+
 bool fallback_has_mirror(const struct setup *setup, const struct user_link *link)
 {
 	const struct isolation *isolation = setup->isolation;
 	const struct private_directory *outer =
 	    directories_containing(&isolation->others, link->target);
 
-	return link->leads_out && !find_protected(isolation, link->target) &&
+	return link->leads_out && fallback_can_share(isolation, link->target) &&
 	       !trees_contain(&isolation->shared, link->target) && outer && !outer->is_mounted &&
 	       links_lead_to_copy(setup, link->target);
 }

@@ -257,14 +257,14 @@ static int add_sudo_home(const struct setup *setup, struct error *err)
 	return rc;
 }
 
-/* Returns a warning if the home directory of the user who ran sudo isn't guarded, or else NULL. */
+/* Returns a warning if the home directory of the user who ran sudo is writable, or else NULL. */
 static const char *describe_sudo_home(const struct setup *setup)
 {
 	const struct isolation *isolation = setup->isolation;
 	const char *home = isolation->sudo_home;
 
 	if (!home || trees_contain(&isolation->guarded, home) ||
-	    trees_contain(&isolation->shared, home))
+	    trees_contain(&isolation->shared, home) || path_is_off_limits(isolation, home))
 		return NULL;
 	return pool_format(setup->pool,
 	    "The drill can't mount an overlay on %s, the home directory of the user who ran sudo. "
@@ -274,7 +274,7 @@ static const char *describe_sudo_home(const struct setup *setup)
 	    isolation->has_mounts || landlock_is_complete() ? SET_HOME : USE_OTHER_SYSTEM);
 }
 
-/* If the home directory of the user who ran sudo isn't guarded, warns and starts to compare it. */
+/* If the home directory of the user who ran sudo is writable, warns and starts to compare it. */
 static void expose_sudo_home(const struct setup *setup)
 {
 	const char *warning = describe_sudo_home(setup);
@@ -484,6 +484,7 @@ int isolation_begin(struct setup *setup, struct error *err)
 	if (!isolation)
 		return error_raise(err, ERR_MEMORY);
 	isolation->landlock.ruleset = -1;
+	isolation->began = time(NULL) - 1; /* File times come from a coarser clock. */
 	isolation->has_mounts = true;
 	isolation->why_no_mounts = "this system doesn't allow mount namespaces";
 	if (!getcwd(directory, sizeof(directory)))
@@ -497,6 +498,7 @@ int isolation_begin(struct setup *setup, struct error *err)
 	rc = pool_check(setup->pool, err);
 	if (rc == 0)
 		rc = fallback_share_named(setup, err);
+	directories_find_writable(setup, &isolation->writable);
 	if (rc == 0)
 		rc = arrange(setup, err);
 	return rc == 0 ? input_open(&isolation->input, err) : rc;

@@ -1,10 +1,10 @@
 /*
- * Uses Landlock, which needs no privileges, to keep the tested command from writing to the user's
- * directories and from connecting to the user's 'localhsm serve' processes.
+ * Uses Landlock, which needs no privileges, to keep the tested command from writing outside its
+ * copies and from connecting to the user's 'localhsm serve' processes.
  *
- * Landlock rules can only allow access. To protect a directory, we walk down to it from the root,
- * and allow every sibling along the way. As a side effect, the command can't create files directly
- * in the directory's ancestors.
+ * Landlock rules can only allow access, so each writable tree gets a rule. To protect a directory
+ * inside such a tree, we walk down to it, and allow every sibling along the way. As a side effect,
+ * the command can't create files directly in the directory's ancestors.
  *
  * A rule applies to an inode, and therefore to every name that a bind mount or a hard link gives
  * it. A sibling gets no rule if it is such an alias of a guarded file or of one of its ancestors.
@@ -123,9 +123,10 @@ static bool allow_unguarded(
 	return is_done;
 }
 
-static bool allow_other_files(const struct setup *setup)
+static bool allow_writable_trees(const struct setup *setup)
 {
 	const struct drill_names *guarded = &setup->isolation->guarded;
+	const struct drill_names *writable = &setup->isolation->writable;
 	const struct landlock *landlock = &setup->isolation->landlock;
 	struct listing files = {.setup = setup};
 	bool is_done;
@@ -139,8 +140,9 @@ static bool allow_other_files(const struct setup *setup)
 			    &files, pool_copy(&files.pool, path, (size_t)(slash - path) + 1), true);
 	}
 	array_sort(files.items, files.count, sizeof(*files.items), by_inode);
-	is_done = allow_unguarded(setup, &files, "/") &&
-		  allow_path(landlock->ruleset, landlock->rights, setup->request->workspace);
+	is_done = allow_path(landlock->ruleset, landlock->rights, setup->request->workspace);
+	for (size_t i = 0; is_done && i < writable->count; i++)
+		is_done = allow_unguarded(setup, &files, writable->items[i]);
 	setup->pool->failed |= files.pool.failed;
 	pool_done(&files.pool);
 	return is_done;
@@ -193,7 +195,7 @@ int landlock_prepare(const struct setup *setup, struct error *err)
 	handled.files = landlock->rights;
 	handled.network = landlock->protects_ports ? RIGHT_CONNECT_TCP : 0;
 	landlock->ruleset = (int)syscall(SYS_landlock_create_ruleset, &handled, sizeof(handled), 0);
-	if (landlock->ruleset >= 0 && (isolation->has_mounts || allow_other_files(setup)) &&
+	if (landlock->ruleset >= 0 && (isolation->has_mounts || allow_writable_trees(setup)) &&
 	    (!landlock->protects_ports ||
 		allow_other_ports(landlock->ruleset, &isolation->endpoints)))
 		return pool_check(setup->pool, err);
@@ -246,7 +248,7 @@ bool landlock_blocks_writes(const struct setup *setup, const char *path)
 {
 	const struct landlock *landlock = &setup->isolation->landlock;
 
-	return landlock->protects_files && trees_contain(&setup->isolation->guarded, path) &&
+	return landlock->protects_files && !path_is_shared(setup->isolation, path) &&
 	       !(landlock->allows_public && find_public_ancestor(setup->pool, path));
 }
 

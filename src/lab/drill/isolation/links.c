@@ -321,6 +321,7 @@ int links_finish(const struct setup *setup, struct error *err)
 		if (links_is_rewritten(setup, link))
 			drill_names_add(setup->pool, &isolation->uncopied, link->path);
 		if (link->leads_out && !is_private &&
+		    !path_is_off_limits(isolation, link->target) &&
 		    !trees_contain(&isolation->guarded, link->target) &&
 		    !trees_contain(&isolation->shared, link->target))
 			drill_names_add(setup->pool, &isolation->exposed, link->target);

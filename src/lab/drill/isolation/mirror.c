@@ -33,6 +33,7 @@ static void report_uncopied(const struct setup *setup, const struct private_dire
 
 		*POOL_ADD(setup->pool, isolation->uncopied.items, isolation->uncopied.count) = path;
 		if (!(isolation->has_mounts && trees_contain(&isolation->guarded, path)) &&
+		    !path_is_off_limits(isolation, path) &&
 		    !trees_contain(&isolation->shared, path) && stat(path, &status) == 0 &&
 		    (S_ISREG(status.st_mode) || S_ISDIR(status.st_mode)))
 			*POOL_ADD(setup->pool, reachable.items, reachable.count) = path;

@@ -1,4 +1,7 @@
-/* Mounts a trial's private copies over the user's files, in a new mount namespace. */
+/*
+ * In a new mount namespace, mounts a trial's private copies over the user's files, and makes
+ * everything else read-only, except for the writable trees.
+ */
 #include "lab/drill/isolation/private.h"
 
 #include "base/files.h"
@@ -8,6 +11,7 @@
 #include <fcntl.h>
 #include <mntent.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -122,7 +126,8 @@ static bool remount_read_only(const char *mount_point)
  */
 static bool is_unreachable(int error)
 {
-	return error == ENOENT || error == EINVAL || error == EACCES || error == ENOTCONN;
+	return error == ENOENT || error == EINVAL || error == EACCES || error == ENOTCONN ||
+	       error == ESTALE;
 }
 
 /*
@@ -197,6 +202,46 @@ static bool mount_mirror(const struct setup *setup, const char *sandbox, const c
 	return close(original) == 0;
 }
 
+/*
+ * Only a whole mount can be read-only, so each writable tree needs its own. The kernel's file
+ * systems already have one, and the guarded directories get theirs later.
+ */
+static bool mount_writable_trees(const struct isolation *isolation)
+{
+	for (size_t i = 0; i < isolation->writable.count; i++) {
+		const char *path = isolation->writable.items[i];
+
+		if (!directory_is_system(path) && !trees_contain(&isolation->guarded, path) &&
+		    mount(path, path, "", MS_BIND | MS_REC, NULL) != 0 && !is_unreachable(errno))
+			return false;
+	}
+	return true;
+}
+
+/* Call this last, because a new bind mount would inherit the read-only flag from its source. */
+static bool remount_the_rest(const struct isolation *isolation)
+{
+	FILE *table = setmntent(MOUNT_TABLE, "re");
+	int failure = 0;
+
+	if (!table)
+		return false;
+	for (const struct mntent *entry; failure == 0 && (entry = getmntent(table)) != NULL;) {
+		const char *path = entry->mnt_dir;
+
+		/* Looking at an automount point would mount its file system. */
+		if (hasmntopt(entry, MNTOPT_RO) || strcmp(entry->mnt_type, "autofs") == 0 ||
+		    trees_contain(&isolation->writable, path) ||
+		    trees_contain(&isolation->guarded, path))
+			continue;
+		if (!remount_read_only(path) && !is_unreachable(errno))
+			failure = errno;
+	}
+	(void)endmntent(table);
+	errno = failure;
+	return failure == 0;
+}
+
 bool mounts_enter(const struct setup *setup, const char *sandbox)
 {
 	const struct isolation *isolation = setup->isolation;
@@ -207,7 +252,8 @@ bool mounts_enter(const struct setup *setup, const char *sandbox)
 		if (errno != 0)
 			return false;
 	}
-	if (!originals || !covers_unshare() || chdir(setup->request->workspace) != 0)
+	if (!originals || !covers_unshare() || !mount_writable_trees(isolation) ||
+	    chdir(setup->request->workspace) != 0)
 		return false;
 	/* A mount around a path of --use-original would hide the original, so open it first. */
 	for (size_t i = 0; i < isolation->n_named; i++)
@@ -238,5 +284,6 @@ bool mounts_enter(const struct setup *setup, const char *sandbox)
 	if (!isolation->outer_mount && !(mount_copy(setup, sandbox, isolation->directory) &&
 					   restore_workspace(setup, isolation->directory)))
 		return false;
-	return covers_mount(&isolation->covers, sandbox) && chdir(isolation->directory) == 0;
+	return covers_mount(&isolation->covers, sandbox) && remount_the_rest(isolation) &&
+	       chdir(isolation->directory) == 0;
 }

@@ -1,17 +1,17 @@
 /*
- * Searches the output of the tested command for errors that our sandbox caused. The kernel doesn't
- * notify us of denied operations, so the command's error messages are the only evidence.
+ * Searches the messages of the tested command for errors that our sandbox caused. The kernel
+ * doesn't notify us of denied operations, so the command's error messages are the only evidence.
  */
 #include "lab/drill/isolation/private.h"
 
 #include "base/files.h"
+#include "base/quoted.h"
 #include "base/sandbox.h"
 #include "base/text.h"
 #include "base/visible.h"
 
 #include <ctype.h>
-#include <stdio.h>
-#include <stdlib.h>
+#include <errno.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -19,13 +19,14 @@
 #define SEPARATORS DELIMITERS " \t,()[]"
 #define LINE_SHOWN 200
 #define DENIALS_MAX 100
-#define OUTPUT_SEARCHED (1L << 20) /* The number of bytes to search at each end of the output. */
 
 /*
  * explain_path() returns this sentinel, instead of an explanation, if the sandbox blocked a write
  * to a world-writable directory such as /tmp.
  */
 static const char in_public_directory[] = "public";
+/* It returns this sentinel if the path is unwritable outside the sandbox too. */
+static const char always_unwritable[] = "unwritable";
 
 static bool reports(const char *line, const char *message, const char *code)
 {
@@ -51,17 +52,40 @@ const char *obstacles_quote_path(struct pool *pool, const char *path)
 	return pool_take(pool, &text);
 }
 
+/* 'existing' is the path, or its directory if the command tried to create it. */
+static const char *explain_off_limits(
+    const struct setup *setup, const char *path, const char *existing)
+{
+	struct bytes text = BYTES_INIT;
+
+	bytes_append_format(&text,
+	    "The command reported an error about %s, and the drill blocks writes there, because "
+	    "that path is outside its copies. Write to the working directory or $TMPDIR instead.",
+	    obstacles_quote_path(setup->pool, path));
+	if (fallback_can_share(setup->isolation, existing)) {
+		bytes_append_text(&text,
+		    " To let every run change the original, back it up and add --use-original ");
+		quoted_append_word(&text, obstacles_quote_path(setup->pool, existing));
+		bytes_append_text(&text, " to the drill's options.");
+	}
+	return pool_take(setup->pool, &text);
+}
+
 /* Returns an explanation if the sandbox blocks writes to the path. Otherwise, returns NULL. */
 static const char *explain_path(const struct setup *setup, const char *path)
 {
 	const struct isolation *isolation = setup->isolation;
 	const char *shown = obstacles_quote_path(setup->pool, path);
-	const char *parent = pool_copy(setup->pool, path, file_directory_length(path));
+	const size_t len = file_directory_length(path);
+	const char *parent = pool_copy(setup->pool, path, len > 1 ? len - 1 : len);
+	const char *existing = file_exists(path) ? path : parent;
+	const bool is_off_limits =
+	    !trees_contain(&isolation->writable, path) && !trees_contain(&isolation->guarded, path);
 
-	/* The sandbox isn't to blame if the path is unwritable outside the sandbox too. */
-	if (path_within(setup->request->workspace, path) ||
-	    access(file_exists(path) ? path : parent, W_OK) != 0)
+	if (path_within(setup->request->workspace, path))
 		return NULL;
+	if (access(existing, W_OK) != 0)
+		return is_off_limits && errno != ENOENT ? always_unwritable : NULL;
 	if (isolation->has_mounts && (trees_contain(&isolation->mount_points, path) ||
 					 trees_contain(&isolation->read_only, path)))
 		return pool_format(setup->pool,
@@ -70,6 +94,8 @@ static const char *explain_path(const struct setup *setup, const char *path)
 		    "to copy, you can instead increase --max-copy, of which a partial copy gets a "
 		    "tenth, or free some space in TMPDIR.",
 		    shown);
+	if (is_off_limits)
+		return explain_off_limits(setup, path, existing);
 	if (isolation->has_mounts)
 		return NULL;
 	if (trees_contain(&isolation->guarded, path) ||
@@ -113,6 +139,17 @@ static bool is_delimited(const char *line, const char *word)
 	return word[0] == '/' && before > line && strchr(DELIMITERS, before[-1]);
 }
 
+/* Skips the name of the script, with which a shell begins a message, as in "/a/b: line 3: ...". */
+static const char *skip_script_name(const char *line)
+{
+	const char *colon = strstr(line, ": ");
+
+	return colon && (starts_with(colon, ": line ") || isdigit((unsigned char)colon[2])) &&
+		       strchr(colon + 1, ':')
+		   ? colon
+		   : line;
+}
+
 static const char *explain_denial(const struct setup *setup, size_t number, const char *line)
 {
 	const struct isolation *isolation = setup->isolation;
@@ -126,7 +163,7 @@ static const char *explain_denial(const struct setup *setup, size_t number, cons
 	 * An error message can contain several paths. Use the last one that the sandbox blocks,
 	 * because earlier paths usually name the program.
 	 */
-	for (const char *at = line; *(at += strspn(at, SEPARATORS)) != '\0';) {
+	for (const char *at = skip_script_name(line); *(at += strspn(at, SEPARATORS)) != '\0';) {
 		const size_t len = strcspn(at, is_delimited(line, at) ? DELIMITERS : SEPARATORS);
 		const char *word = pool_copy(setup->pool, at, len);
 		const char *path =
@@ -179,7 +216,9 @@ static const char *advise_on_mounted_file(const struct setup *setup)
 	for (size_t i = 0; isolation->has_mounts && i < isolation->n_named; i++) {
 		const char *path = isolation->shared.items[i];
 
-		if (trees_contain(&isolation->guarded, path) && !file_exists_in(path, "."))
+		if (!file_exists_in(path, ".") &&
+		    (trees_contain(&isolation->guarded, path) ||
+			text_is_among(path, isolation->writable.items, isolation->writable.count)))
 			return pool_format(setup->pool,
 			    "The command can't replace or delete %s, because --use-original mounts "
 			    "that file. To allow that, pass the file's directory to --use-original",
@@ -263,54 +302,75 @@ static void simplify_quotes(char *line)
 	*out = '\0';
 }
 
-struct obstacles obstacles_find(const struct setup *setup, size_t number)
+struct search {
+	const struct setup *setup;
+	size_t number;
+	struct obstacles found;
+};
+
+static const char *explain_line(const struct setup *setup, size_t number, const char *line)
 {
 	const struct isolation *isolation = setup->isolation;
-	struct obstacles found = {.explanation = NULL};
-	char path[PATH_MAX], *line = NULL;
-	FILE *output = fopen(trial_path(setup, number, TRIAL_OUTPUT, path), "re");
-	const long tail = (long)trial_file_size(setup, number, TRIAL_OUTPUT) - OUTPUT_SEARCHED;
-	size_t size = 0;
+	const bool has_landlock = isolation->landlock.ruleset >= 0;
 
-	if (!output)
-		return found;
-	while (!found.explanation && getline(&line, &size, output) > 0) {
-		const bool is_denial =
-		    isolation->mount_points.count > 0
-			? strcasestr(line, "read-only file") || strcasestr(line, "resource busy")
-			: isolation->landlock.rights != 0 && strcasestr(line, "permission denied");
-		const char *explanation = NULL;
+	if (isolation->has_mounts) {
+		const char *explanation = explain_mount_error(setup, number, line);
 
-		if (ftell(output) > OUTPUT_SEARCHED && ftell(output) < tail)
-			(void)fseek(output, tail, SEEK_SET);
-		line[strcspn(line, "\n")] = '\0';
-		simplify_quotes(line);
-		if (isolation->has_mounts)
-			explanation = explain_mount_error(setup, number, line);
-		else if (reports_cross_device(line))
-			explanation = explain_cross_device_copy(setup, line);
-		else if (isolation->landlock.ruleset >= 0)
-			explanation = explain_landlock_error(setup, number, line);
-		if (!explanation && isolation->has_mounts && isolation->landlock.ruleset >= 0)
-			explanation = explain_connection(setup, line);
-		if (explanation == in_public_directory ||
-		    (is_denial && found.denials.count < DENIALS_MAX))
-			drill_names_add(
-			    setup->pool, &found.denials, obstacles_quote(setup->pool, line));
-		found.crosses_mounts = isolation->has_mounts && reports_cross_device(line);
-		if (explanation == in_public_directory)
-			found.needs_public_directory = true;
-		else
-			found.explanation = explanation;
+		return !explanation && has_landlock ? explain_connection(setup, line) : explanation;
 	}
-	free(line);
-	(void)fclose(output);
-	return found;
+	if (reports_cross_device(line))
+		return explain_cross_device_copy(setup, line);
+	return has_landlock ? explain_landlock_error(setup, number, line) : NULL;
 }
 
-const char *obstacles_describe(const struct setup *setup, size_t number)
+static bool might_be_denial(const struct isolation *isolation, const char *line)
 {
-	const struct obstacles found = obstacles_find(setup, number);
+	if (!isolation->has_mounts)
+		return isolation->landlock.rights != 0 && strcasestr(line, "permission denied");
+	return strcasestr(line, "read-only file system") ||
+	       (isolation->mount_points.count > 0 && strcasestr(line, "resource busy"));
+}
+
+static bool examine_line(void *context, char *line)
+{
+	struct search *search = context;
+	const struct setup *setup = search->setup;
+	struct obstacles *found = &search->found;
+	const char *explanation;
+
+	simplify_quotes(line);
+	explanation = explain_line(setup, search->number, line);
+	if (explanation == always_unwritable)
+		return true;
+	if (explanation == in_public_directory ||
+	    (might_be_denial(setup->isolation, line) && found->denials.count < DENIALS_MAX))
+		drill_names_add(setup->pool, &found->denials, obstacles_quote(setup->pool, line));
+	found->crosses_mounts = setup->isolation->has_mounts && reports_cross_device(line);
+	if (explanation == in_public_directory)
+		found->needs_public_directory = true;
+	else
+		found->explanation = explanation;
+	return !found->explanation;
+}
+
+static struct obstacles search_run(
+    const struct setup *setup, size_t number, const struct listing *before)
+{
+	struct search search = {setup, number};
+
+	messages_visit(setup, number, before, examine_line, &search);
+	return search.found;
+}
+
+struct obstacles obstacles_find(const struct setup *setup, size_t number)
+{
+	return search_run(setup, number, NULL);
+}
+
+const char *obstacles_describe(
+    const struct setup *setup, size_t number, const struct listing *before)
+{
+	const struct obstacles found = search_run(setup, number, before);
 	struct drill_names usual = {.count = 0};
 
 	if (found.explanation || found.denials.count == 0)
@@ -321,9 +381,11 @@ const char *obstacles_describe(const struct setup *setup, size_t number)
 	for (size_t i = 0; i < found.denials.count; i++) {
 		if (!text_is_among(found.denials.items[i], usual.items, usual.count))
 			return pool_format(setup->pool,
-			    "The drill might have blocked a write, because the command printed "
+			    "The drill might have blocked a write, because the command reported "
 			    "\"%s\". Keep the file in $TMPDIR, or use a relative path without "
-			    "leaving the working directory.",
+			    "leaving the working directory. If the file is outside the copied "
+			    "directories, you can instead back it up and pass it to "
+			    "--use-original.",
 			    found.denials.items[i]);
 	}
 	return NULL;

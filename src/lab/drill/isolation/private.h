@@ -13,13 +13,15 @@
  * The copies and the overlays' upper layers are stored under TRIAL_FILES, at their original
  * absolute paths. They are first created in a template, which is then copied for each trial.
  *
- * The originals fall into two classes:
+ * The originals fall into three classes:
  *
  * - A guarded original must not change. Mounts or Landlock block writes to it if the system allows
  *   either, and a change stops the drill.
- * - A correct command may change any other original, such as a log file that is too large to copy.
- *   If a link leads there, it is named before the command runs. A change causes a warning, which
- *   the report repeats.
+ * - A correct command may change the other files in the writable trees, which are the temporary
+ *   directories, the devices, and the paths of --use-original. If a link leads there, the path is
+ *   named before the command runs. A change causes a warning, which the report repeats.
+ * - Mounts or Landlock block writes to everything else. Mounts are preferred, because Landlock
+ *   breaks a command that mounts anything itself, and its "Permission denied" is ambiguous.
  *
  * Link targets aren't all mounted or guarded, because that breaks correct commands, such as one
  * that runs 'git config --global' on a linked file. A target's mirror is mounted only if rewritten
@@ -33,8 +35,8 @@
  * If the first run fails because of the chosen arrangement, the drill tries another one. After a
  * failed rename, it moves TMPDIR, and then gives up the mounts. After a blocked write to a
  * directory such as /tmp, it allows such writes. Otherwise, it restores the rewritten links (see
- * fallback.c). With --network, an ordinary user's drill finally gives up the mounts. A failure in a
- * later run only causes a warning, because all runs must be comparable.
+ * fallback.c). With --network, an ordinary user's drill finally gives up the mounts. A blocked
+ * operation in a later run makes the drill fail, because all runs must be comparable.
  */
 #ifndef LOCALHSM_LAB_DRILL_ISOLATION_PRIVATE_H
 #define LOCALHSM_LAB_DRILL_ISOLATION_PRIVATE_H
@@ -44,6 +46,7 @@
 
 #include <sys/stat.h>
 #include <sys/types.h>
+#include <time.h>
 
 /* In a Git worktree or submodule, the file .git has this text and the path of the repository. */
 #define GIT_FILE_PREFIX "gitdir: "
@@ -155,6 +158,8 @@ struct isolation {
 	struct drill_names special;   /* The sockets and named pipes. */
 	struct drill_names mentioned; /* The paths with "../.." in the command or scripts. */
 	const char *home;             /* The directory in HOME if it is private, or NULL. */
+	struct drill_names writable;  /* The writable trees, with symbolic links resolved. */
+	time_t began;                 /* Files that are older than this aren't the command's. */
 	const char *sudo_home;        /* The home directory of the user who ran sudo, or NULL. */
 
 	/*
@@ -231,6 +236,8 @@ void isolation_warn_about(const struct setup *setup, const char *before,
  * Lists the directories that must be copied for each trial, in addition to the working directory.
  */
 void directories_find(const struct setup *setup, struct private_directories *found);
+/* Lists the writable trees. Call this after fallback_share_named(). */
+void directories_find_writable(const struct setup *setup, struct drill_names *writable);
 /* Under sudo, returns the home directory of the user who ran sudo. Otherwise, returns NULL. */
 const char *directories_find_sudo_home(const struct setup *setup);
 /* Returns the outermost entry of 'directories' that contains 'path', or NULL if there is none. */
@@ -240,6 +247,10 @@ const struct private_directory *directories_containing(
 bool trees_contain(const struct drill_names *trees, const char *path);
 /* Returns true if the command sees a private copy at the original path 'path'. */
 bool path_is_mounted(const struct isolation *isolation, const char *path);
+/* Returns true if a correct command may change the original at 'path'. */
+bool path_is_shared(const struct isolation *isolation, const char *path);
+/* Returns true if 'path' is outside the writable trees, and the system lets us block writes. */
+bool path_is_off_limits(const struct isolation *isolation, const char *path);
 /* Returns false for a target that isn't mounted, because a correct command may write there. */
 bool directory_is_guarded(const struct private_directory *directory);
 /*
@@ -307,6 +318,8 @@ MUST_CHECK int links_finish(const struct setup *setup, struct error *err);
 
 /* Call this before the first arrangement. It applies --use-original, and fails with ERR_RUN. */
 MUST_CHECK int fallback_share_named(const struct setup *setup, struct error *err);
+/* Returns true if --use-original would accept this resolved path. */
+bool fallback_can_share(const struct isolation *isolation, const char *path);
 /* Returns true if the link leads to a mirror that --use-original could replace. */
 bool fallback_has_mirror(const struct setup *setup, const struct user_link *link);
 /*
@@ -402,6 +415,27 @@ void endpoints_find(const struct setup *setup, struct tcp_ports *ports);
 bool endpoints_are_reachable(const struct setup *setup);
 bool endpoints_include(const struct tcp_ports *ports, unsigned port);
 
+/* obstacles.c */
+
+/*
+ * Explains an operation that the sandbox might have blocked in a run, or returns NULL. 'before' is
+ * the run's listing from watch_begin().
+ */
+const char *obstacles_describe(
+    const struct setup *setup, size_t number, const struct listing *before);
+
+/* messages.c */
+
+/* Receives one line, which it may modify. Returns false to end the search. */
+typedef bool message_fn(void *context, char *line);
+/*
+ * Visits the lines of a trial's output, and the lines that look like system errors in the text that
+ * the command added to its files. The paths of --use-original are searched only if 'before', a
+ * listing from watch_begin(), isn't NULL.
+ */
+void messages_visit(const struct setup *setup, size_t number, const struct listing *before,
+    message_fn *visit, void *context);
+
 /* client.c */
 
 /*
@@ -448,6 +482,8 @@ void watch_begin(const struct setup *setup, struct listing *listing);
  */
 MUST_CHECK int watch_check(
     const struct setup *setup, const struct listing *before, struct error *err);
+/* Returns a file's entry in a listing from watch_begin(), or NULL. */
+const struct listed_file *watch_find(const struct listing *listing, const char *path);
 /* Records the state of the isolation's neighbors. Call watch_end_neighbors() afterward. */
 void watch_begin_neighbors(const struct setup *setup);
 /* Warns about the neighbors that have changed since watch_begin_neighbors(), if it was called. */

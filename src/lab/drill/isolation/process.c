@@ -6,6 +6,7 @@
 
 #include "base/guess.h"
 #include "base/sandbox.h"
+#include "lab/run-diagnostics.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -250,6 +251,7 @@ int drill_run_process(const struct setup *setup, size_t number, const char *targ
     const char *guess, struct drill_run *run, struct error *err)
 {
 	struct listing before = {.count = 0};
+	char path[PATH_MAX];
 	sigset_t denial;
 	int rc = claim_sandbox(setup, number, &denial, err);
 
@@ -259,8 +261,11 @@ int drill_run_process(const struct setup *setup, size_t number, const char *targ
 		rc = run_child(setup, number, target, guess, run, err);
 	if (rc == 0)
 		rc = watch_check(setup, &before, err);
+	/* Another version's records can't be trusted, so stop before any of them is read. */
+	if (rc == 0)
+		rc = run_check_versions(trial_path(setup, number, "", path), err);
+	run->obstacle = obstacles_describe(setup, number, &before);
 	pool_done(&before.pool);
-	run->obstacle = obstacles_describe(setup, number);
 	/*
 	 * The sandbox sends us a signal when it blocks the tested command from using the user's own
 	 * estate. We report the blocked attempt only if the command succeeded anyway, because a

@@ -96,7 +96,7 @@ void watch_begin(const struct setup *setup, struct listing *listing)
 	array_sort(listing->items, listing->count, sizeof(*listing->items), compare_texts);
 }
 
-static const struct listed_file *find(const struct listing *listing, const char *path)
+const struct listed_file *watch_find(const struct listing *listing, const char *path)
 {
 	return array_find((const void *)&path, listing->items, listing->count,
 	    sizeof(*listing->items), compare_texts);
@@ -177,9 +177,7 @@ static bool is_being_written(struct changes *changes, const struct statx *file)
 /* A path of --use-original is writable even if it is inside a guarded directory. */
 static bool is_guarded(const struct isolation *isolation, const char *path)
 {
-	const struct drill_names named = {isolation->shared.items, isolation->n_named};
-
-	return trees_contain(&isolation->guarded, path) && !trees_contain(&named, path);
+	return trees_contain(&isolation->guarded, path) && !path_is_shared(isolation, path);
 }
 
 /* Returns true if the command could change the file's permissions and times. */
@@ -187,7 +185,7 @@ static bool can_reach(const struct setup *setup, const struct listed_file *file)
 {
 	const char *parent = pool_copy(setup->pool, file->path, file_directory_length(file->path));
 
-	return !(setup->isolation->has_mounts && is_guarded(setup->isolation, file->path)) &&
+	return (!setup->isolation->has_mounts || path_is_shared(setup->isolation, file->path)) &&
 	       (listed_file_is_changeable(file) || access(parent, W_OK) == 0);
 }
 
@@ -249,7 +247,7 @@ static void compare_file(
 static bool covers_parent(const struct listing *listing, const char *path)
 {
 	const char *parent = pool_copy(listing->setup->pool, path, file_directory_length(path) - 1);
-	const struct listed_file *found = find(listing, parent);
+	const struct listed_file *found = watch_find(listing, parent);
 
 	return found && found->has_listed_entries;
 }
@@ -261,12 +259,13 @@ static void find_changes(
 		const struct listed_file *file = &before->items[i];
 		struct stat status;
 
-		if (!find(after, file->path) && lstat(file->path, &status) != 0 &&
+		if (!watch_find(after, file->path) && lstat(file->path, &status) != 0 &&
 		    can_write(changes->setup, file))
 			add_change(changes, "", file->path, "was deleted");
 	}
 	for (size_t i = 0; i < after->count; i++) {
-		const struct listed_file *file = &after->items[i], *old = find(before, file->path);
+		const struct listed_file *file = &after->items[i],
+					 *old = watch_find(before, file->path);
 
 		if (old || file->is_root || covers_parent(before, file->path))
 			compare_file(changes, old, file);

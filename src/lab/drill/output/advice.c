@@ -27,7 +27,6 @@ extern const char sample_check_response[], sample_create_key[], sample_delete_ke
 static const struct {
 	const char *sentence, *sample;
 } libraries[TRIAL_LIBRARIES] = {
-    [USES_OLD_LIBRARY] = {OLD_LIBRARY_NOTICE "."},
     [USES_JCE] = {"The JCE provider logs in again by itself.", sample_jce},
     [USES_OPENSSL] = {"The CloudHSM OpenSSL provider and engine log in again by themselves."},
     [USES_PKCS11] = {RECONNECT_IN_PKCS11},

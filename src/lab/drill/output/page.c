@@ -5,6 +5,7 @@
 #include "base/time.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #define VARYING_MAX 3
 #define CAVEATS_MAX 3
@@ -40,6 +41,9 @@ static void put_caveats(struct page *page, const struct drill *drill)
 			continue;
 		bytes_clear(&text);
 		drill_append_caveat(drill, i, &text);
+		/* The summary, which precedes the caveats, includes the obstacle. */
+		if (drill->obstacle && strcmp(bytes_text(&text), drill->obstacle) == 0)
+			continue;
 		page_say_visible(page, bytes_text(&text));
 		page_end_block(page, PAGE_PARAGRAPH);
 	}
@@ -80,7 +84,7 @@ static void put_limits(struct page *page, const struct drill_view *view, size_t 
 		    COUNTED(n_missed, "trial"),
 		    drill_count_untested(drill) > 0
 			? " Check whether the command saves state between runs in a directory that "
-			  "the drill doesn't reset, such as /var."
+			  "the drill doesn't reset, such as /tmp."
 			: "");
 }
 
@@ -166,7 +170,7 @@ static void put_banner(struct page *page, const struct drill_view *view, bool is
 	}
 	if (!drill_passes(view))
 		tone = PAGE_BAD;
-	else if (n_missed > 0 || n_findings > 0 || drill->n_trials == 0 || drill->obstacle ||
+	else if (n_missed > 0 || n_findings > 0 || drill->n_trials == 0 ||
 		 drill->uncopied.count > 0 || drill_has_warnings(view))
 		tone = PAGE_WARNING;
 	drill_append_summary(view, &text);

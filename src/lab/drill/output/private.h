@@ -18,8 +18,8 @@
 	"Each trial used private copies of your estate, client configuration, and "                \
 	"working directory, and of files in your home directory and your script's directory."
 #define DRILL_SHARED                                                                               \
-	"The drill isn't a sandbox. Other locations, such as /etc and /var, are shared by all "    \
-	"trials, and changes to them are not undone."
+	"The drill isn't a sandbox. Temporary directories, devices, and the paths of "             \
+	"--use-original are shared by all trials, and changes to them are not undone."
 #define DRILL_WAITS_UNTESTED                                                                       \
 	"The waits weren't tested, because the command timed out when asynchronous operations "    \
 	"took time. To test them, increase --timeout."
@@ -30,8 +30,7 @@
 	"The drill didn't check the command's output, or the contents of the files that the "      \
 	"command wrote. It also didn't check session keys, tags, grants, key policies, backup "    \
 	"settings, the Availability Zones of HSMs, CloudHSM Classic resources, or the key "        \
-	"material of new keys. It didn't test whether an exported key can still be unwrapped if "  \
-	"the command replaced the wrapping key."
+	"material of new keys."
 
 /* Returns the number of trials that had the specified result. */
 size_t drill_count(const struct drill *drill, enum drill_verdict verdict);

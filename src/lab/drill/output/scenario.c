@@ -261,6 +261,8 @@ void scenario_append_summary(const struct drill_view *view, struct bytes *out)
 		    count_scenarios(drill, least, true) == n_bad ? "stayed down"
 								 : "failed requests or exited",
 		    n_bad, COUNTED(n_run, "scenario"));
+	else if (!has_passed)
+		bytes_append_text(out, "Drill failed: the service was not fully tested.");
 	else if (drill_has_warnings(view))
 		bytes_append_format(out, "Drill %s with a warning.", result);
 	else

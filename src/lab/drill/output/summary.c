@@ -74,13 +74,19 @@ static bool has_injected_fault(const struct drill_view *view)
 	return false;
 }
 
+/* Returns true if the trials' results can't show whether the command is correct. */
+static bool is_inconclusive(const struct drill *drill)
+{
+	return drill->wrong_region || drill->obstacle || drill->n_unreadable_exports > 0;
+}
+
 bool drill_passes(const struct drill_view *view)
 {
 	if (view->drill->is_interrupted)
 		return false;
 	return view->fail_on == DRILL_VERDICTS ||
 	       (count_at_least(view->drill, view->fail_on) == 0 && has_injected_fault(view) &&
-		   drill_count_untested(view->drill) == 0 && !view->drill->wrong_region);
+		   drill_count_untested(view->drill) == 0 && !is_inconclusive(view->drill));
 }
 
 enum finding {
@@ -148,6 +154,8 @@ static void append_failure(const struct drill_view *view, struct bytes *out)
 	} else if (drill->wrong_region) {
 		bytes_append_text(out,
 		    "Drill failed: the command found no resources, so its work was not tested.");
+	} else if (is_inconclusive(drill)) {
+		bytes_append_text(out, "Drill failed: the command was not fully tested.");
 	} else if (!has_injected_fault(view)) {
 		bytes_append_text(out, "Drill failed: no faults could be injected into the "
 				       "command's requests, so the command was not tested.");
@@ -198,9 +206,8 @@ bool drill_has_warnings(const struct drill_view *view)
 {
 	return view->drill->has_untested_waits || drill_count_lacking_login(view->drill) > 0 ||
 	       find_untested_recovery(view->drill) || scenario_find_lockout(view->drill) ||
-	       scenario_hides_failures(view->drill) || view->drill->wrong_region ||
-	       view->drill->obstacle || view->drill->change_warnings.count > 0 ||
-	       drill_find_missing_change(view->drill);
+	       scenario_hides_failures(view->drill) || is_inconclusive(view->drill) ||
+	       view->drill->change_warnings.count > 0 || drill_find_missing_change(view->drill);
 }
 
 static void append_warnings(const struct drill_view *view, struct bytes *out)
@@ -213,8 +220,15 @@ static void append_warnings(const struct drill_view *view, struct bytes *out)
 	if (view->drill->wrong_region)
 		bytes_append_format(out, " %s", view->drill->wrong_region);
 	if (view->drill->obstacle)
-		bytes_append_text(
-		    out, " The drill's restrictions on the command might have changed the result.");
+		bytes_append_format(out, " %s", view->drill->obstacle);
+	if (view->drill->n_unreadable_exports > 0)
+		bytes_append_format(out,
+		    " The command wraps and deletes %zu %s whose export the drill can't find in "
+		    "the "
+		    "command's files, so the loss of an export was not tested. During the drill, "
+		    "replace the step that compresses, encrypts, or uploads the export with 'cat' "
+		    "or 'cp', and write the result to the working directory.",
+		    COUNTED(view->drill->n_unreadable_exports, "key"));
 	if (incomplete)
 		bytes_append_format(out,
 		    " The trial %s made fewer '%s' changes than the baseline, so the command might "
@@ -342,9 +356,9 @@ void drill_append_untested(const struct drill *drill, struct bytes *out)
 const char *drill_protection(const struct drill *drill)
 {
 	if (drill->has_mounts)
-		return "A mount namespace protected your original files in the copied directories.";
+		return "A mount namespace protected your original files.";
 	return drill->has_landlock
-		   ? "Landlock protected some of your original files, but not permissions or times."
+		   ? "Landlock protected your original files, but not their permissions or times."
 		   : "Nothing protected your original files, and only some were checked for "
 		     "changes.";
 }

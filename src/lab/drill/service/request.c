@@ -45,9 +45,6 @@ static void observe(void *context, const struct event *event)
 	/* Ignore the request's own calls, and those that the AWS endpoint makes for KMS. */
 	if (event->session == observer->request || event->session == getsid(0))
 		return;
-	/* Such a library doesn't record its logins, so some conditions would have no effect. */
-	if (event->is_old)
-		error_raise(&supervisor->failure, ERR_RUN, OLD_LIBRARY_NOTICE);
 	calls->operations += event->type == EVENT_COMPLETED;
 	calls->session_keys +=
 	    event->type == EVENT_COMPLETED && starts_with(event->text, "session-");

@@ -231,7 +231,7 @@ static void append_advice(
 		error_append(err, " Look for the cause in the service's output.");
 		if (setup->request->jobs > 1)
 			error_append(err,
-			    " Scenarios run in parallel and share paths such as /run. To find out "
+			    " Scenarios run in parallel and share paths such as /tmp. To find out "
 			    "whether that matters, add '--jobs 1'.");
 	}
 }

@@ -58,6 +58,18 @@ bool drill_state_has_material(const struct drill_state *state, uint64_t referenc
 	return false;
 }
 
+bool drill_state_has_digest(
+    const struct drill_state *state, const unsigned char digest[TRIAL_DIGEST_LEN])
+{
+	char text[2 * TRIAL_DIGEST_LEN + 1];
+	const struct known_value *kept;
+
+	for (size_t i = 0; i < TRIAL_DIGEST_LEN; i++)
+		(void)snprintf(text + 2 * i, 3, "%02x", digest[i]);
+	kept = state_find_value(state, text);
+	return kept && kept->material == SECRET_MATERIAL;
+}
+
 bool drill_state_has_empty_cluster(const struct drill_state *state)
 {
 	for (size_t i = 0; i < state->n_items; i++) {
