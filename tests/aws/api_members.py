@@ -169,7 +169,6 @@ class KmsTest(ParametersCase):
         for operation in "GetKeyRotationStatus", "DisableKeyRotation", "RotateKeyOnDemand":
             self.probe(operation, key)
         self.do("RotateKeyOnDemand", **key)
-        self.estate.lab_command("clock", "advance", "--by", "10s")  # In strict mode, a rotation takes this long.
         self.probe("ListKeyRotations", key, IncludeKeyMaterial=("ALL_KEY_MATERIAL", '"NON_CURRENT"}'))
 
     def regions(self):

@@ -60,6 +60,8 @@ class EndpointTest(unittest.TestCase):
         cls.lab = Lab()
         cls.addClassCleanup(cls.lab.close)
         cls.estate = cls.lab.estate(cls.recipe or "none")
+        if not cls.recipe:
+            cls.estate.lab_command("set", "lag", "none")
         cls.start()
         cls.addClassCleanup(lambda: cls.stop())
         cls.kms = cls.client("kms")

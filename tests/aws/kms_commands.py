@@ -13,6 +13,7 @@ MAC = "generate-mac --key-id alias/mac --mac-algorithm HMAC_SHA_256"
 SAME = [
     "describe-key --key-id alias/ec",
     "get-public-key --key-id alias/ec --output yaml",
+    "create-key --description 'one\u2028two' --query 'KeyMetadata.[Description, Enabled]' --output yaml",
     "describe-key --key-id alias/ec --region eu-west-1",
     "list-aliases --page-size 1",
     "list-keys --page-size 1 --output text",
@@ -139,6 +140,14 @@ class CommandsTest(unittest.TestCase):
         result = self.estate.run("sh", "-c", "ulimit -t 5; localhsm kms list-keys --cli-input-json file://fields.json")
         self.assertEqual(252, result.status)
         self.assertIn('Unknown parameter in input: "0"', result.stderr)
+
+    def test_byte_order_mark_is_skipped_only_with_the_matching_file_encoding(self):
+        self.estate.write("marked", "\ufefftext".encode())
+        line = "create-key --description file://marked --query KeyMetadata.Description"
+        result = self.kms(line)
+        self.assertEqual(252, result.status)
+        self.assertIn("Save the file without the mark", result.stderr)
+        self.assertEqual('"text"\n', self.kms(line, env={"AWS_CLI_FILE_ENCODING": "UTF-8-sig"}).stdout)
 
     def test_data_after_base64_padding_is_rejected(self):
         for text in ("aGk=x", "aGk=aGk=", "aQ==aQ=="):

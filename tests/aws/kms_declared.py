@@ -147,12 +147,10 @@ class KeysTest(DeclaredCase):
         self.estate.write("signature", signed["Signature"])
         self.estate.shell("printf text | openssl dgst -sha512 -prverify ec.pem -signature signature")
 
-    def test_material_that_looks_hexadecimal_is_read_as_base64(self):
-        material = "0123456789abcdef" * 4
-        self.apply(keys({"aliases": ["alias/mac"], "key-spec": "HMAC_256", "key-usage": "GENERATE_VERIFY_MAC",
-                         "material": material}))
-        mac = self.kms.generate_mac(KeyId="alias/mac", Message=b"text", MacAlgorithm="HMAC_SHA_256")["Mac"]
-        self.assertEqual(mac, hmac.digest(base64.b64decode(material), b"text", "sha256"))
+    def test_invalid_tags_and_too_many_aliases_are_rejected_before_any_change(self):
+        self.conflict(keys({"aliases": ["alias/tagged"], "tags": {"a": "*"}}), "keys[0].tags.a", "TagException")
+        self.conflict(keys({"aliases": [f"alias/many-{number}" for number in range(51)]}), "keys[0].aliases[50]",
+                      "LimitExceededException")
 
     def test_material_can_be_reimported_but_not_replaced(self):
         document = keys({"aliases": ["alias/aes"], "material-env": "KEY"})

@@ -29,12 +29,12 @@ class GrantsTest(EndpointTest):
         key, other = (self.kms.create_key()["KeyMetadata"]["KeyId"] for _ in range(2))
 
         def grant(**members):
-            terms = {"KeyId": key, "GranteePrincipal": "p", "Operations": ["Encrypt"], **members}
+            terms = {"KeyId": key, "GranteePrincipal": ROLE, "Operations": ["Encrypt"], **members}
             return self.kms.create_grant(**terms)["GrantId"]
 
         ids = [grant(), grant(Name="a"), grant(), grant(Name="b"), grant(Name="a", Operations=["Decrypt"])]
         self.assertEqual([grant(Name="a"), grant(Name="b")], [ids[1], ids[3]])
-        self.assertEqual([found["GrantId"] for found in self.kms.list_grants(KeyId=key)["Grants"]], ids)
+        self.assertEqual([found["GrantId"] for found in self.kms.list_grants(KeyId=key)["Grants"]], sorted(ids))
         self.assertNotIn(grant(Name="a", KeyId=other), ids)
         page = self.kms.list_grants(KeyId=key, GrantId=ids[3], Limit=1)
         self.assertEqual(([found["Name"] for found in page["Grants"]], page["Truncated"]), (["b"], False))
@@ -57,14 +57,12 @@ class GrantsTest(EndpointTest):
                   grant(["Encrypt", "Decrypt"], {"a": "1", "b": "2"}, "EncryptionContextSubset")}
         self.assertEqual((len(others - {first}), len(self.kms.list_grants(KeyId=key)["Grants"])), (3, 4))
 
-    def test_retire_requires_an_existing_grant_and_in_strict_mode_an_arn(self):
+    def test_retire_requires_an_existing_grant_and_an_arn(self):
         (key, arn), retire = self.make(), self.kms.retire_grant
         first, second = self.grant(key), self.grant(key)
-        retire(KeyId=key, GrantId=first["GrantId"])
+        retire(KeyId=arn, GrantId=first["GrantId"])
         self.refused("AccessDeniedException", "not authorized to perform: kms:RetireGrant", retire, KeyId=arn,
                      GrantId=first["GrantId"])
-        self.estate.lab_command("set", "strict", "on")
-        self.addCleanup(self.estate.lab_command, "set", "strict", "off")
         self.refused("NotFoundException", f"Invalid arn {key}", retire, KeyId=key, GrantId=second["GrantId"])
         retire(KeyId=arn, GrantId=second["GrantId"])
         self.assertEqual(self.kms.list_grants(KeyId=key)["Grants"], [])
@@ -76,7 +74,8 @@ class GrantsTest(EndpointTest):
         self.assertEqual(made["GrantId"], self.kms.create_grant(**wanted)["GrantId"])
         other = self.kms.create_grant(KeyId=key, GranteePrincipal=user, RetiringPrincipal=user,
                                       Operations=["Encrypt"], Constraints={"EncryptionContextEquals": {"a": "b"}})
-        first, second = self.kms.list_grants(KeyId=key)["Grants"]
+        listed = {grant["GrantId"]: grant for grant in self.kms.list_grants(KeyId=key)["Grants"]}
+        first, second = listed[made["GrantId"]], listed[other["GrantId"]]
         self.assertEqual((arn, "n", ["Encrypt", "Decrypt"]), (first["KeyId"], first["Name"], first["Operations"]))
         self.assertEqual({"EncryptionContextEquals": {"a": "b"}}, second["Constraints"])
         found = [grant["GrantId"] for grant in self.kms.list_retirable_grants(RetiringPrincipal=user)["Grants"]]
@@ -100,7 +99,7 @@ class GrantsTest(EndpointTest):
         largest = dict.fromkeys("abcdefgh", "é" * 384)
         for name in "EncryptionContextEquals", "EncryptionContextSubset":
             self.grant(key, Constraints={name: largest})
-            self.invalid("8 pairs", key, Constraints={name: {**largest, "i": ""}})
+            self.invalid("8 pairs", key, Constraints={name: {**largest, "i": "i"}})
             self.invalid("384 characters", key, Constraints={name: {"a": "x" * 385}})
             self.invalid("HMAC_256", mac, Constraints={name: {"a": "b"}})
         self.invalid("constraints.sourceArn", key, Constraints={"SourceArn": "this is long but no ARN"})
@@ -118,11 +117,8 @@ class GrantsTest(EndpointTest):
             self.invalid(text, key, **{**terms, "GranteePrincipal": None, name: None})
         self.refused("ValidationException", "RetiringPrincipal", self.call, operation="ListRetirableGrants")
 
-    def test_strict_mode_requires_a_valid_principal(self):
+    def test_principal_must_be_valid(self):
         key, _ = self.make()
-        self.grant(key, GranteePrincipal="alice")
-        self.estate.lab_command("set", "strict", "on")
-        self.addCleanup(self.estate.lab_command, "set", "strict", "off")
         for good in ROLE, SERVICE, "111122223333", "arn:aws-cn:sts::444455556666:assumed-role/a/b":
             self.grant(key, GranteePrincipal=good, RetiringPrincipal=good)
         for bad in "alice", ARN + "key/a", "arn:aws:iam::111122223333:group/g":
@@ -131,10 +127,10 @@ class GrantsTest(EndpointTest):
 
     def test_filter_is_applied_before_pagination(self):
         key, _ = self.make()
-        made = [self.grant(key, GranteePrincipal=who)["GrantId"] for who in ("a", "b", "a", "b", "a")]
-        first = self.kms.list_grants(KeyId=key, GranteePrincipal="b", Limit=1)
-        last = self.kms.list_grants(KeyId=key, GranteePrincipal="b", Limit=1, Marker=first["NextMarker"])
-        self.assertEqual(made[1::2], [grant["GrantId"] for grant in first["Grants"] + last["Grants"]])
+        made = [self.grant(key, GranteePrincipal=ROLE + suffix)["GrantId"] for suffix in "ababa"]
+        first = self.kms.list_grants(KeyId=key, GranteePrincipal=ROLE + "b", Limit=1)
+        last = self.kms.list_grants(KeyId=key, GranteePrincipal=ROLE + "b", Limit=1, Marker=first["NextMarker"])
+        self.assertEqual(sorted(made[1::2]), [grant["GrantId"] for grant in first["Grants"] + last["Grants"]])
         self.assertFalse(last["Truncated"])
 
     def test_tokens(self):

@@ -38,7 +38,7 @@ class KeyStoreCase(EndpointTest):
     def clean(self):
         """Deletes the test's key store and keys, because a cluster can have only one custom key store."""
         for store in self.kms.describe_custom_key_stores()["CustomKeyStores"]:
-            self.kms.disconnect_custom_key_store(CustomKeyStoreId=store["CustomKeyStoreId"])
+            self.ensure_disconnected(store["CustomKeyStoreId"])
             for key in self.kms.list_keys()["Keys"]:
                 if self.state(key["KeyId"]) != "PendingDeletion":
                     self.kms.schedule_key_deletion(KeyId=key["KeyId"], PendingWindowInDays=7)
@@ -56,6 +56,11 @@ class KeyStoreCase(EndpointTest):
         shown, = self.kms.describe_custom_key_stores(CustomKeyStoreId=store)["CustomKeyStores"]
         return shown["ConnectionState"], shown.get("ConnectionErrorCode")
 
+    def ensure_disconnected(self, store):
+        shown, = self.kms.describe_custom_key_stores(CustomKeyStoreId=store)["CustomKeyStores"]
+        if shown["ConnectionState"] != "DISCONNECTED":
+            self.kms.disconnect_custom_key_store(CustomKeyStoreId=store)
+
     def make_key(self, store):
         return self.make(Origin="AWS_CLOUDHSM", CustomKeyStoreId=store)
 
@@ -65,7 +70,7 @@ class KeyStoreCase(EndpointTest):
         KMS has changed the kmsuser password and is logged in, so this first disconnects the key store and resets the
         password.
         """
-        self.kms.disconnect_custom_key_store(CustomKeyStoreId=store)
+        self.ensure_disconnected(store)
         self.set_password("Another0ne")
         user = {"CLOUDHSM_ROLE": "crypto-user", "CLOUDHSM_PIN": "kmsuser:Another0ne"}
         return self.estate.cli("key", *words, as_user=user, check=True).data
@@ -79,7 +84,8 @@ class ShrinkingClusterTest(KeyStoreCase):
         for hsm in control.describe_clusters()["Clusters"][0]["Hsms"]:
             self.kms.encrypt(KeyId=key, Plaintext=b"x")
             control.delete_hsm(ClusterId=self.cluster, HsmId=hsm["HsmId"])
-            self.refused("CloudHsmClusterInvalidConfigurationException", "2 zones", self.make_key, store=store)
+            self.refused("CloudHsmClusterInvalidConfigurationException", "two Availability Zones", self.make_key,
+                         store=store)
         # The first request finds the server's connection to the cluster broken, and the second has no connection.
         for _ in range(2):
             self.refused("KMSInvalidStateException", NO_HSMS, self.kms.encrypt, KeyId=key, Plaintext=b"x")
@@ -118,7 +124,7 @@ class UnsteadyClusterTest(KeyStoreCase):
     def test_connecting_while_an_hsm_joins(self):
         store = self.make_store()
         for wait in "1s", "3m":
-            self.kms.disconnect_custom_key_store(CustomKeyStoreId=store)
+            self.ensure_disconnected(store)
             self.estate.lab_command("set", "lag", "realistic")
             self.client("cloudhsmv2").create_hsm(ClusterId=self.cluster, AvailabilityZone="us-east-1a")
             self.pass_time(wait)
@@ -279,23 +285,17 @@ class KeyStoreTest(KeyStoreCase):
         self.connect(store)
         self.assertEqual(8, len(self.kms.generate_random(**wanted)["Plaintext"]))
 
-    def test_strict_mode_rejects_a_second_disconnect(self):
+    def test_second_disconnect_is_rejected(self):
         store = self.make_store()
-        self.kms.disconnect_custom_key_store(CustomKeyStoreId=store)
         self.connect(store)
-        self.estate.lab_command("set", "strict", "on")
-        self.addCleanup(self.estate.lab_command, "set", "strict", "off")
         self.kms.disconnect_custom_key_store(CustomKeyStoreId=store)
         self.refused("CustomKeyStoreInvalidStateException", "DISCONNECTED", self.kms.disconnect_custom_key_store,
                      CustomKeyStoreId=store)
 
-    def test_strict_mode_rejects_get_key_rotation_status(self):
+    def test_key_has_no_rotation_status(self):
         store = self.make_store()
         self.connect(store)
         key, _ = self.make_key(store)
-        self.assertFalse(self.kms.get_key_rotation_status(KeyId=key)["KeyRotationEnabled"])
-        self.estate.lab_command("set", "strict", "on")
-        self.addCleanup(self.estate.lab_command, "set", "strict", "off")
         self.refused("UnsupportedOperationException", "origin is AWS_CLOUDHSM", self.kms.get_key_rotation_status,
                      KeyId=key)
 
@@ -308,7 +308,8 @@ class KeyStoreTest(KeyStoreCase):
         small, other = (each["cluster-id"] for each in made)
         self.refused("CloudHsmClusterNotActiveException", "Cluster is not active.", self.make_store,
                      CloudHsmClusterId=fresh)
-        self.refused("CloudHsmClusterInvalidConfigurationException", small, self.make_store, CloudHsmClusterId=small)
+        self.refused("CloudHsmClusterInvalidConfigurationException", "two Availability Zones", self.make_store,
+                     CloudHsmClusterId=small)
         store = self.make_store()
         self.refused("CloudHsmClusterNotRelatedException", other, self.kms.update_custom_key_store,
                      CustomKeyStoreId=store, CloudHsmClusterId=other)

@@ -172,6 +172,17 @@ class KeyTest(EndpointTest):
         self.kms.delete_alias(AliasName=name)
         self.refused("NotFoundException", f"Alias {ARN}{name} is not found.", self.kms.delete_alias, AliasName=name)
 
+    def test_key_gets_at_most_50_aliases(self):
+        (full, _), (other, _) = self.make(), self.make()
+        for number in range(50):
+            self.kms.create_alias(AliasName=f"alias/full-{number}", TargetKeyId=full)
+        self.refused("LimitExceededException", "50", self.kms.create_alias, AliasName="alias/spare", TargetKeyId=full)
+        self.kms.create_alias(AliasName="alias/spare", TargetKeyId=other)
+        self.refused("LimitExceededException", "50", self.kms.update_alias, AliasName="alias/spare", TargetKeyId=full)
+        self.kms.update_alias(AliasName="alias/full-0", TargetKeyId=full)
+        self.kms.delete_alias(AliasName="alias/full-0")
+        self.kms.update_alias(AliasName="alias/spare", TargetKeyId=full)
+
     def test_tag_length_limits_count_characters_not_bytes(self):
         name, value = "鍵" * 128, "値" * 256
         key = self.kms.create_key(Tags=[{"TagKey": name, "TagValue": value}])["KeyMetadata"]["KeyId"]
@@ -179,8 +190,8 @@ class KeyTest(EndpointTest):
 
         hsm = self.client("cloudhsmv2")
         tags = [{"Key": first + name[1:], "Value": value} for first in "ab"]
-        cluster = hsm.create_cluster(HsmType="hsm1.medium", SubnetIds=["subnet-0123abcd"],
-                                     TagList=tags)["Cluster"]["ClusterId"]
+        cluster = self.call("CreateCluster", service="cloudhsmv2", HsmType="hsm2m.medium", Mode="FIPS",
+                            SubnetIds=["subnet-0123abcd"], TagList=tags)["Cluster"]["ClusterId"]
         pages = hsm.get_paginator("list_tags").paginate(ResourceId=cluster, PaginationConfig={"PageSize": 1})
         self.assertEqual(tags, pages.build_full_result()["TagList"])
         with self.assertRaisesRegex(Exception, "length less than or equal to 128"):
@@ -192,7 +203,7 @@ class KeyTest(EndpointTest):
         self.kms.tag_resource(KeyId=key, Tags=tags)
         listed = [tag for page in self.kms.get_paginator("list_resource_tags").paginate(
             KeyId=key, PaginationConfig={"PageSize": 20}) for tag in page["Tags"]]
-        self.assertCountEqual(tags, listed)
+        self.assertEqual(sorted(tags, key=lambda tag: tag["TagKey"]), listed)
         one = {"TagKey": "x", "TagValue": ""}
         self.refused("TagException", "Too many tags", self.kms.tag_resource, KeyId=key, Tags=[one])
         self.refused("TagException", "Duplicate tag keys", self.kms.create_key, Tags=[one, one])
@@ -205,7 +216,7 @@ class KeyTest(EndpointTest):
         key, _ = self.make()
         policy = json.loads(self.kms.get_key_policy(KeyId=key, PolicyName="default")["Policy"])
         self.assertEqual("arn:aws:iam::111122223333:root", policy["Statement"][0]["Principal"]["AWS"])
-        text = '{ "Version":"2012-10-17",\n "Statement" : [ ] }'
+        text = '{ "Version":"2012-10-17",\n "Statement" : ' + json.dumps(policy["Statement"]) + " }"
         self.kms.put_key_policy(KeyId=key, PolicyName="default", Policy=text)
         self.assertEqual(text, self.kms.get_key_policy(KeyId=key, PolicyName="default")["Policy"])
         get, put = self.kms.get_key_policy, self.kms.put_key_policy

@@ -17,11 +17,12 @@ class ManagedKeyTest(EndpointTest):
                          (key["KeyManager"], key["KeyState"], key["Description"]))
         self.assertEqual(key, self.describe("alias/aws/ssm"))
         other = self.client("kms", "eu-west-1")
-        self.assertEqual([], other.list_aliases()["Aliases"])
+        self.assertEqual([], other.list_keys()["Keys"])
         there = other.describe_key(KeyId="alias/aws/ssm")["KeyMetadata"]["KeyId"]
         self.assertNotEqual(key["KeyId"], there)
         self.assertEqual([("alias/aws/ssm", there)],
-                         [(each["AliasName"], each["TargetKeyId"]) for each in other.list_aliases()["Aliases"]])
+                         [(each["AliasName"], each["TargetKeyId"]) for each in other.list_aliases()["Aliases"]
+                          if "TargetKeyId" in each])
         self.assertEqual([there], [each["KeyId"] for each in other.list_keys()["Keys"]])
 
     def test_failed_alias_lookups_create_no_key(self):
@@ -79,7 +80,7 @@ class ManagedKeyTest(EndpointTest):
                 (self.describe("alias/aws/sns")["KeyId"], "AccessDenied", "")]:
             self.refused(name + "Exception", text, self.kms.create_alias, AliasName="alias/aws/a", TargetKeyId=target)
 
-    def test_strict_mode_lists_the_predefined_aliases(self):
+    def test_predefined_aliases_are_listed_in_order(self):
         def listed(**members):
             pages = [self.call("ListAliases", "eu-north-1", **members)]
             while pages[-1]["Truncated"]:
@@ -87,15 +88,18 @@ class ManagedKeyTest(EndpointTest):
             return [alias for page in pages for alias in page["Aliases"]]
 
         key = self.call("DescribeKey", "eu-north-1", KeyId="alias/aws/ebs")["KeyMetadata"]
-        ebs, = listed()
-        self.estate.lab_command("set", "strict", "on")
-        self.addCleanup(self.estate.lab_command, "set", "strict", "off")
+        ebs, = listed(KeyId=key["KeyId"])
+        own = self.call("CreateKey", "eu-north-1")["KeyMetadata"]["KeyId"]
+        for name in "alias/z", "alias/a", "alias/b":
+            self.call("CreateAlias", "eu-north-1", AliasName=name, TargetKeyId=own)
+        self.call("DescribeKey", "eu-north-1", KeyId="alias/aws/xray")
         aliases = listed()
         self.assertEqual([ebs], [alias for alias in aliases if alias["AliasName"] == "alias/aws/ebs"])
         self.assertIn({"AliasName": "alias/aws/s3", "AliasArn": ebs["AliasArn"][:-3] + "s3"}, aliases)
-        for limit in 1, 7, len(aliases):
+        names = [alias["AliasName"] for alias in aliases]
+        self.assertEqual((sorted(set(names)), 28), (names, len(names)))
+        for limit in 1, 2, 7, len(aliases):
             self.assertEqual(aliases, listed(Limit=limit))
-        self.assertEqual([ebs], listed(KeyId=key["KeyId"]))
 
 
 if __name__ == "__main__":

@@ -322,7 +322,7 @@ class ImportTest(RegionsTest):
             self.assertEqual(old if is_deleted else new, self.describe(key)["CurrentKeyMaterialId"])
             self.assertNotIn("OnDemandRotationStartDate", self.call("GetKeyRotationStatus", KeyId=key))
 
-    def test_strict_mode_shows_a_rotation_in_progress_without_lag(self):
+    def test_rotation_takes_ten_seconds_with_short_lag(self):
         """The source is e2e_key_rotation_and_decrypt_old_ciphertext, in AWS's aws-emulator-evaluation-suite."""
         def observe(key, region):
             current = self.describe(key, region)["CurrentKeyMaterialId"]
@@ -335,8 +335,8 @@ class ImportTest(RegionsTest):
         generated, imported = self.replicated(WEST), self.replicated(Origin="EXTERNAL")
         self.bring(imported, HOME, os.urandom(32))
         self.bring(imported, HOME, os.urandom(32), ImportType="NEW_KEY_MATERIAL")
-        self.estate.lab_command("set", "strict", "on")
-        self.addCleanup(self.estate.lab_command, "set", "strict", "off")
+        self.estate.lab_command("set", "lag", "short")
+        self.addCleanup(self.estate.lab_command, "set", "lag", "none")
         for key, region in (generated, WEST), (imported, HOME):
             old, _, materials = observe(key, region)
             self.call("RotateKeyOnDemand", KeyId=key)
@@ -346,15 +346,15 @@ class ImportTest(RegionsTest):
             self.assertNotEqual(old, new)
             self.assertEqual([False, [("NON_CURRENT", False), ("CURRENT", True)]], rest)
 
-    def test_strict_mode_rejects_new_material_during_a_rotation(self):
+    def test_new_material_is_rejected_during_a_rotation(self):
         key, second = self.replicated(Origin="EXTERNAL"), os.urandom(32)
         self.bring(key, HOME, os.urandom(32))
         pending = self.bring(key, HOME, second, ImportType="NEW_KEY_MATERIAL")
         again = self.wrapped(key, HOME, second)
         third = {"operation": "ImportKeyMaterial", "ImportType": "NEW_KEY_MATERIAL",
                  **self.wrapped(key, HOME, os.urandom(32))}
-        self.estate.lab_command("set", "strict", "on")
-        self.addCleanup(self.estate.lab_command, "set", "strict", "off")
+        self.estate.lab_command("set", "lag", "short")
+        self.addCleanup(self.estate.lab_command, "set", "lag", "none")
         self.call("RotateKeyOnDemand", KeyId=key)
         self.refused(STATE, f"(id: {pending}) is pending rotation.", self.call, **third)
         self.call("ImportKeyMaterial", **again)
@@ -363,20 +363,21 @@ class ImportTest(RegionsTest):
         self.assertEqual(["NON_CURRENT", "CURRENT", READY], [state for state, _ in self.materials(key, HOME)])
 
         generated = self.replicated()
-        for completed in range(2):
+        for _ in range(2):
             self.call("RotateKeyOnDemand", KeyId=generated)
-            self.assertEqual(completed, len(self.call("ListKeyRotations", KeyId=generated)["Rotations"]))
+        self.pass_time("10s")
+        self.assertEqual(1, len(self.call("ListKeyRotations", KeyId=generated)["Rotations"]))
 
     def test_deleting_the_current_material_during_a_rotation(self):
-        for setting, value, default in ("strict", "on", "off"), ("lag", "realistic", "none"):
-            with self.subTest(setting):
+        self.addCleanup(self.estate.lab_command, "set", "lag", "none")
+        for lag in "short", "realistic":
+            with self.subTest(lag):
                 key, first = self.make(Origin="EXTERNAL")[0], os.urandom(32)
                 wrapped = self.wrapped(key, HOME, first)
                 current = self.call("ImportKeyMaterial", **wrapped)["KeyMaterialId"]
                 blob = self.kms.encrypt(KeyId=key, Plaintext=b"text")["CiphertextBlob"]
                 self.bring(key, HOME, os.urandom(32), ImportType="NEW_KEY_MATERIAL")
-                self.estate.lab_command("set", setting, value)
-                self.addCleanup(self.estate.lab_command, "set", setting, default)
+                self.estate.lab_command("set", "lag", lag)
                 self.call("RotateKeyOnDemand", KeyId=key)
                 self.assertEqual(current, self.call("DeleteImportedKeyMaterial", KeyId=key)["KeyMaterialId"])
                 self.pass_time("5m")

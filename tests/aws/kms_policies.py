@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Tests key policy validation. By default, localhsm accepts invalid policies. Strict mode rejects them as AWS does."""
+"""Tests key policy validation. Only strict mode checks that the simulated caller can still change a policy."""
 
 import json
 import unittest
@@ -39,6 +39,8 @@ GOOD = [
                           Condition={"Bool": {"kms:GrantIsForAWSResource": True}})),
     policy(allow(Principal="*", Condition={"StringEquals": {"kms:CallerAccount": ACCOUNT}})),
     policy(allow(Condition={"IpAddress": {"aws:SourceIp": "192.0.2.0/24"}})),
+    policy(allow(), allow(Principal={"AWS": "AROADBQP57FF2AEXAMPLE"})),
+    policy(allow(), deny(Resource=ARN + "key/other")),
     policy(allow(), deny(Action="kms:ScheduleKeyDeletion")),
     policy(allow(), deny(Principal=None, NotPrincipal={"AWS": [IAM + "root", IAM + "user/admin"]})),
     policy(allow(), deny(Condition={"Bool": {"aws:SecureTransport": "false"}})),
@@ -47,17 +49,22 @@ GOOD = [
     policy(allow(), deny(Condition={"ForAnyValue:StringNotEquals": {"kms:EncryptionContextKeys": "a"}})),
 ]
 
-LOCKING = [
-    *(policy(allow(Principal=who)) for who in (
-        {"Service": "logs.amazonaws.com"}, {"AWS": "444455556666"}, {"AWS": IAM + "role/app"})),
+LOCKING_EVERYONE = [
+    policy(allow(Principal={"Service": "logs.amazonaws.com"})),
+    policy(allow(Principal={"Service": "logs.amazonaws.com", "AWS": []})),
     policy(allow(Action=["kms:Get*", "kms:Decrypt"])),
     policy(allow(Action=None, NotAction="kms:Put*")),
     policy(allow(Action=None)),
     policy(allow(Resource=None)),
+    policy(allow(), deny()),
+    policy(deny(Principal={"AWS": ["*"]}, Action=None, NotAction="kms:Decrypt", Condition={}), allow()),
+]
+
+LOCKING_THE_CALLER = [
+    *(policy(allow(Principal={"AWS": who})) for who in ("444455556666", IAM + "role/app", "AIDACKCEVSQ6C2EXAMPLE")),
     policy(allow(Resource=ARN + "key/other")),
     policy(allow(Condition={"StringEquals": {"kms:ViaService": "s3.us-east-1.amazonaws.com"}})),
     policy(allow(Principal="*", Condition={"StringEquals": {"kms:CallerAccount": "444455556666"}})),
-    policy(allow(), deny()),
     policy(deny(Principal={"AWS": ACCOUNT}, Action=None, NotAction="kms:Decrypt"), allow()),
     policy(allow(), deny(Principal=None, NotPrincipal={"AWS": IAM + "role/app"})),
     policy(allow(), deny(Condition={"StringNotLike": {"aws:PrincipalArn": IAM + "role/*"}})),
@@ -78,7 +85,7 @@ MALFORMED = [
     *((policy(allow(), allow(Principal=who)), NO_PRINCIPAL) for who in (None, {}, {"AWS": []})),
     *((policy(allow(), allow(Principal=who)), BAD_PRINCIPAL) for who in (
         IAM + "root", {"User": "admin"}, {"Service": "*"}, *({"AWS": name} for name in (
-            "", 1, "admin", "1234", "arn:aws:iam:::root", IAM + "role/*", IAM + "group/all", IAM + "user/",
+            "", 1, "admin", "1234", "AROA", "arn:aws:iam:::root", IAM + "role/*", IAM + "group/all", IAM + "user/",
             f"arn:aws-cn:iam::{ACCOUNT}:root")))),
 ]
 
@@ -93,27 +100,31 @@ class PolicyTest(EndpointTest):
         key, _ = self.make()
         return self.kms.create_key, lambda **more: self.kms.put_key_policy(KeyId=key, PolicyName="default", **more)
 
-    def test_invalid_policies_are_accepted_by_default(self):
-        _, put = self.calls("off")
-        for document in LOCKING + [document for document, _ in MALFORMED]:
-            with self.subTest(document):
-                put(Policy=json.dumps(document))
-
-    def test_strict_mode_accepts_valid_policies(self):
+    def test_valid_policies_are_accepted(self):
         for call in self.calls("on"):
             for document in GOOD:
                 with self.subTest(document):
                     call(Policy=json.dumps(document))
 
-    def test_strict_mode_rejects_lockout_policies_unless_bypassed(self):
-        for call in self.calls("on"):
-            for document in LOCKING:
+    def check_lockouts(self, strict, documents):
+        for call in self.calls(strict):
+            for document in documents:
                 with self.subTest(document):
                     self.refused("MalformedPolicyDocumentException", LOCKOUT, call, Policy=json.dumps(document))
-            call(Policy=json.dumps(LOCKING[0]), BypassPolicyLockoutSafetyCheck=True)
+            call(Policy=json.dumps(documents[0]), BypassPolicyLockoutSafetyCheck=True)
 
-    def test_strict_mode_rejects_malformed_policies(self):
-        for call in self.calls("on"):
+    def test_policy_that_nobody_can_change_is_rejected_unless_bypassed(self):
+        self.check_lockouts("off", LOCKING_EVERYONE)
+
+    def test_only_strict_mode_rejects_a_policy_that_locks_out_the_caller(self):
+        _, put = self.calls("off")
+        for document in LOCKING_THE_CALLER:
+            with self.subTest(document):
+                put(Policy=json.dumps(document))
+        self.check_lockouts("on", LOCKING_THE_CALLER)
+
+    def test_malformed_policies_are_rejected(self):
+        for call in self.calls("off"):
             for document, text in MALFORMED:
                 with self.subTest(document):
                     self.refused("MalformedPolicyDocumentException", text, call, Policy=json.dumps(document),
@@ -127,16 +138,14 @@ class PolicyTest(EndpointTest):
         self.refused("MalformedPolicyDocumentException", LOCKOUT, self.kms.replicate_key, **replica, Policy=here)
         self.assertEqual(there, self.kms.replicate_key(**replica, Policy=there)["ReplicaPolicy"])
 
-    def test_strict_mode_rejects_characters_beyond_latin_1(self):
+    def test_characters_beyond_latin_1_are_rejected(self):
         last, beyond = (json.dumps({"Id": text, **policy(allow())}, ensure_ascii=False) for text in "\u00ff\u0100")
-        for call in self.calls("on"):
+        for call in self.calls("off"):
             call(Policy=last)
             self.refused("ValidationException", "'policy'", call, Policy=beyond)
-        for call in self.calls("off"):
-            call(Policy=beyond)
 
     def test_policy_size_quota(self):
-        for call in self.calls("on"):
+        for call in self.calls("off"):
             call(Policy=json.dumps(GOOD[0]).ljust(32768))
             self.refused("LimitExceededException", "32768", call, Policy=json.dumps(GOOD[0]).ljust(32769))
 

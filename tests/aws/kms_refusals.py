@@ -3,7 +3,7 @@
 
 import unittest
 
-from endpoint_case import EndpointTest
+from endpoint_case import ARN, EndpointTest
 
 DRY = "DryRunOperationException"
 
@@ -49,7 +49,8 @@ class ErrorsTest(EndpointTest):
             ("GenerateDataKeyPair", {"KeyId": self.aes, "KeyPairSpec": "RSA_4096"}, {"KeyPairSpec": "SM2"},
              "UnsupportedOperation"),
             ("CreateGrant", grant, {"Operations": ["Sign"]}, "Validation"),
-            ("RetireGrant", granted, {"KeyId": self.ec}, "AccessDenied"),
+            ("RetireGrant", {**granted, "KeyId": f"{ARN}key/{self.aes}"}, {"KeyId": f"{ARN}key/{self.ec}"},
+             "AccessDenied"),
             ("RevokeGrant", granted, {"KeyId": self.ec}, "NotFound"),
         ]:
             with self.subTest(operation, **bad):
@@ -207,7 +208,7 @@ class ErrorsTest(EndpointTest):
                                  env={"LOCALHSM_ERROR_DETAIL": "1"})
         self.assertRegex(result.stderr, r"GetPublicKey operation: \n(.*\n)*.*has no public key")
 
-    def test_requests_that_only_strict_mode_rejects(self):
+    def test_invalid_contexts_tags_digests_and_principals(self):
         def tag(text):
             return {"KeyId": self.aes, "Tags": [{"TagKey": "a", "TagValue": text}]}
 
@@ -217,12 +218,7 @@ class ErrorsTest(EndpointTest):
         cases = [(operation, context(value), "ValidationException", "Invalid EncryptionContext")
                  for operation in ("Encrypt", "GenerateDataKey") for value in ("", "v" * 8150)]
         cases += [("TagResource", tag(text), "TagException", "Invalid tag") for text in ("R & D", "a,b", "1\u20132")]
-        cases += [("CreateKey", {"Tags": [{"TagKey": "*", "TagValue": ""}]}, "TagException", "Invalid tag"),
-                  ("GetKeyRotationStatus", {"KeyId": self.new("HMAC_256", "GENERATE_VERIFY_MAC", Origin="EXTERNAL")},
-                   "UnsupportedOperationException", "origin is EXTERNAL")]
-        for operation, members, _, _ in cases:
-            self.call(operation, **members)
-        self.strict()
+        cases += [("CreateKey", {"Tags": [{"TagKey": "*", "TagValue": ""}]}, "TagException", "Invalid tag")]
         for operation, members, name, text in cases:
             self.refused(name, text, self.call, operation=operation, **members)
         self.refused("ValidationException", "Digest is invalid length for algorithm ED25519_PH_SHA_512.", self.kms.sign,
@@ -232,6 +228,12 @@ class ErrorsTest(EndpointTest):
                      self.kms.list_retirable_grants, RetiringPrincipal="arn:aws:iam::111122223333:a")
         self.call("Encrypt", **context("v" * 8149))
         self.call("TagResource", **tag("\u00c9quipe \u65e5\u672c 1_.:/=+-@"))
+
+    def test_strict_mode_has_no_rotation_status_for_an_imported_hmac_key(self):
+        mac = self.new("HMAC_256", "GENERATE_VERIFY_MAC", Origin="EXTERNAL")
+        self.kms.get_key_rotation_status(KeyId=mac)
+        self.strict()
+        self.refused("UnsupportedOperationException", "origin is EXTERNAL", self.kms.get_key_rotation_status, KeyId=mac)
         for key in self.ec, self.make(Origin="EXTERNAL")[0]:
             self.assertFalse(self.kms.get_key_rotation_status(KeyId=key)["KeyRotationEnabled"])
 

@@ -66,7 +66,10 @@ class RegionTest(ArnCase):
     def test_govcloud(self):
         kms = self.client("kms", "us-gov-west-1")
         arn = kms.create_key()["KeyMetadata"]["Arn"]
-        self.assertEqual(arn, kms.describe_key(KeyId=arn.replace("aws-us-gov", "aws"))["KeyMetadata"]["Arn"])
+        self.assertEqual(arn, kms.describe_key(KeyId=arn)["KeyMetadata"]["Arn"])
+        refusal = self.estate.run("localhsm", "kms", "describe-key", "--region", "us-gov-west-1", "--key-id",
+                                  arn.replace("aws-us-gov", "aws"), env={"LOCALHSM_ERROR_DETAIL": "1"})
+        self.assertRegex(refusal.stderr, r"(?s)NotFoundException.*begin with 'arn:aws-us-gov:'")
         self.assertEqual(f"arn:aws-us-gov:iam::{FIRST}:user/admin",
                          self.client("sts", "us-gov-west-1").get_caller_identity()["Arn"])
         classic = self.client("cloudhsm", "us-gov-west-1")

@@ -59,7 +59,8 @@ class KeyStoreWritesTest(lab.LabTest):
         for status in self.breaks("connect-custom-key-store"):
             if status == 0:
                 self.assertEqual(self.describe()["ConnectionState"], "CONNECTED")
-            self.kms("disconnect-custom-key-store", *self.store)
+            if self.describe()["ConnectionState"] != "DISCONNECTED":
+                self.kms("disconnect-custom-key-store", *self.store)
         self.kms("connect-custom-key-store", *self.store)
         self.assertEqual(self.describe()["ConnectionState"], "CONNECTED")
 

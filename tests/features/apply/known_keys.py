@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Tests HSM keys with known material, and certificate storage, in a declared estate."""
+"""Tests HSM keys with known material, quorum values, and certificate storage in a declared estate."""
 
 import base64
 import hmac
@@ -7,6 +7,7 @@ import json
 import os
 import pathlib
 import re
+import shutil
 import sys
 
 from jsonschema import Draft202012Validator
@@ -181,21 +182,31 @@ class KnownKeyTest(ApplyTest):
         self.apply(*clusters)
         self.assertEqual(self.apply(*clusters), (0, 0, 6))
 
-    def test_material_that_seems_to_have_the_wrong_encoding_causes_a_warning(self):
-        self.estate.write("hex", AES_KEY.hex())
-        self.estate.write("base64", encode(b"\xfe" * 16))
-        self.estate.write("raw", "\x01 raw key bytes!")
-        keys = [secret_key("aes", {"label": name, "material-file": name}) for name in ("hex", "base64", "raw")]
-        keys.append(secret_key("aes", {"material": encode(bytes(24))}))
-        kms = {"keys": [{"aliases": ["alias/mac"], "key-spec": "HMAC_256", "key-usage": "GENERATE_VERIFY_MAC",
-                         "material": bytes(range(32)).hex()}]}
-        self.estate.write("estate.json", json.dumps({"clusters": [cluster(keys)], "kms": kms}))
-        for command in ("apply", "estate.json"), ("run", "--apply", "estate.json", "--", "true"):
-            with self.subTest(command[0]):
-                result = self.estate.run("localhsm", *command, check=True)
-                self.assertEqual(re.findall(r"(\S+): the \D+? appears to \w+ (\w+)", " ".join(result.stderr.split())), [
-                    ("clusters[0].keys[0].material-file", "hexadecimal"),
-                    ("clusters[0].keys[1].material-file", "base64"), ("kms.keys[0].material", "hexadecimal")])
+    def test_encoded_text_is_rejected_and_each_remedy_works(self):
+        def key(name, fields):
+            return cluster([secret_key("generic-secret", {"label": name, **fields})])
+
+        for name, text in ("hex", AES_KEY.hex()), ("colons", AES_KEY.hex(":")), ("base64", encode(AES_KEY) + "\n"):
+            with self.subTest(name):
+                self.estate.write(name, text)
+                refusal = self.run_apply([key(name, {"material-file": name})])
+                self.assertEqual(refusal.status, 1, str(refusal))
+                convert, keep = re.findall("(?:with|run) '([^']*)'", refusal.data)
+                if shutil.which(convert.split()[0]):
+                    self.estate.shell(f"{convert} {name} >raw")
+                    self.assertEqual(self.estate.read("raw"), AES_KEY)
+                kept = self.estate.shell(f"{keep} {name}").stdout
+                self.assertEqual(base64.b64decode(kept), text.encode())
+                self.apply(key(name, {"material": kept}))
+        self.estate.write("phrase", "a secret, as text!")
+        self.apply(key("phrase", {"material-file": "phrase"}))
+        self.apply(key("zeros", {"material": encode(bytes(24))}))
+
+    def test_hexadecimal_material_of_a_kms_key_is_rejected(self):
+        self.estate.write("estate.json", json.dumps({"kms": {"keys": [
+            {"aliases": ["alias/mac"], "key-spec": "HMAC_256", "key-usage": "GENERATE_VERIFY_MAC",
+             "material": bytes(range(32)).hex()}]}}))
+        self.assertIn("appears to be hexadecimal", self.estate.run("localhsm", "apply", "estate.json").data)
 
     def test_invalid_material_is_rejected_before_any_change(self):
         self.generate_ec("ec.pem")
@@ -235,6 +246,23 @@ class KnownKeyTest(ApplyTest):
         self.assertFalse(self.validator.is_valid({"clusters": [both]}))
         self.assert_rejected(both, "specify either the 'material' field or the 'material-file' field, not both")
         self.assertFalse(os.path.exists(self.estate.database()))
+
+
+class QuorumOrderTest(ApplyTest):
+    def declare(self, name="ci", **values):
+        admins = [{"username": f"admin{number}", "role": "admin", "password": lab.PASSWORD} for number in (2, 3)]
+        return cluster(fields={"name": name, "users": admins, "quorum-values": values})
+
+    def test_user_value_above_the_quorum_value_is_rejected_before_any_change(self):
+        self.estate.lab_command("set", "password-cost", "fast")
+        self.assert_rejected(self.declare(user=3, quorum=2), "would be 3, but it can't exceed")
+        self.assertEqual(self.estate.lab_command("status").data["clusters"], [])
+        self.apply(self.declare(user=3))
+        for declared in [self.declare(quorum=2)], [self.declare(), {**self.declare("clone", quorum=2), "source": "ci"}]:
+            refusal = self.run_apply(declared).data
+            self.assertIn("would be 3, but it can't exceed", refusal)
+            self.assertNotIn("Earlier changes", refusal)
+        self.assertEqual(self.apply(self.declare(user=2, quorum=2))[:2], (0, 2))
 
 
 class CertificateStorageTest(ApplyTest):

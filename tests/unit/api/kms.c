@@ -1,5 +1,6 @@
 /* Tests KMS operations: key material IDs in responses, grants, key import, and ciphertexts. */
 #include "json/json.h"
+#include "kms/kms.h"
 #include "localhsm/api-model.h"
 #include "localhsm/api.h"
 #include "store/rows/kms.h"
@@ -73,10 +74,66 @@ START_TEST(responses_identify_the_key_material_of_a_ciphertext)
 }
 END_TEST
 
+/* Version 0.13.2 stored this state after a rotation in strict mode. */
+static void keep_only_rotation_start(const char *id)
+{
+	struct store *store = estate_store(estate);
+	struct kms_key key;
+	bool found = false;
+
+	succeed(store_begin(store, STORE_FLUSH, &err));
+	succeed(kms_key_get(store, "us-east-1", id, &key, &found, &err));
+	ck_assert(found);
+	succeed(store_stamp(store, 0, &key.on_demand_start, &err));
+	succeed(kms_key_put(store, &key, &err));
+	succeed(store_commit(store, &err));
+	kms_key_done(&key);
+}
+
+static void assert_rotations(const char *id, size_t completed, bool is_in_progress)
+{
+	struct json *listed = call("ListKeyRotations", "{\"KeyId\": \"%s\"}", id);
+	struct json *status = call("GetKeyRotationStatus", "{\"KeyId\": \"%s\"}", id);
+	struct json *sealed = call("Encrypt", "{\"KeyId\": \"%s\", \"Plaintext\": \"dA==\"}", id);
+	struct json *opened =
+	    call("Decrypt", "{\"CiphertextBlob\": \"%s\"}", text_of(sealed, "CiphertextBlob"));
+	const struct json *rotations = json_member(listed, "Rotations");
+
+	ck_assert_uint_eq(json_count(rotations), completed);
+	ck_assert((json_member(status, "OnDemandRotationStartDate") != NULL) == is_in_progress);
+	assert_material(
+	    opened, "KeyMaterialId", text_of(json_at(rotations, completed - 1), "KeyMaterialId"));
+	json_free(opened);
+	json_free(sealed);
+	json_free(status);
+	json_free(listed);
+}
+
+START_TEST(stored_key_with_only_a_rotation_start_is_rotated)
+{
+	struct json *made = call("CreateKey", "{}");
+	const char *id = text_of(json_member(made, "KeyMetadata"), "KeyId");
+	struct json *old = call("Encrypt", "{\"KeyId\": \"%s\", \"Plaintext\": \"dA==\"}", id);
+
+	json_free(call("RotateKeyOnDemand", "{\"KeyId\": \"%s\"}", id));
+	keep_only_rotation_start(id);
+	assert_rotations(id, 1, false);
+
+	succeed(estate_set(estate, "lag", "short", &err));
+	json_free(call("RotateKeyOnDemand", "{\"KeyId\": \"%s\"}", id));
+	assert_rotations(id, 1, true);
+	succeed(estate_clock_advance(estate, 11 * USEC_PER_SEC, &err));
+	assert_rotations(id, 2, false);
+	json_free(call("Decrypt", "{\"CiphertextBlob\": \"%s\"}", text_of(old, "CiphertextBlob")));
+	json_free(old);
+	json_free(made);
+}
+END_TEST
+
 static struct json *grant(const char *key, const char *name)
 {
 	return call("CreateGrant",
-	    "{\"KeyId\": \"%s\", \"Name\": \"%s\", \"GranteePrincipal\": \"p\", "
+	    "{\"KeyId\": \"%s\", \"Name\": \"%s\", \"GranteePrincipal\": \"111122223333\", "
 	    "\"Operations\": [\"Encrypt\"]}",
 	    key, name);
 }
@@ -132,7 +189,21 @@ static void make_grant_old(const char *key, const char *id, const char *old_id)
 	kms_row_done(&row);
 }
 
-START_TEST(old_grant_of_a_multi_region_key_is_recognized)
+static size_t count_index_rows(void)
+{
+	const struct kms_query query = {.kind = KMS_GRANT, .region = ""};
+	struct store *store = estate_store(estate);
+	struct kms_row *rows = NULL;
+	size_t count = 0;
+
+	succeed(store_begin_read(store, &err));
+	succeed(store_kms_list(store, &query, &rows, &count, &err));
+	store_end_read(store);
+	kms_rows_free(rows, count);
+	return count;
+}
+
+START_TEST(index_row_of_an_old_grant_is_unlisted_and_removed_with_the_grant)
 {
 	const char *old_id = "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef";
 	struct json *made = call("CreateKey", "{\"MultiRegion\": true}");
@@ -140,12 +211,14 @@ START_TEST(old_grant_of_a_multi_region_key_is_recognized)
 	struct json *answer = grant(key, "first");
 
 	make_grant_old(key, text_of(answer, "GrantId"), old_id);
-	for (int i = 0; i < 2; i++) {
-		json_free(answer);
-		answer = grant(key, "first");
-		ck_assert_str_eq(text_of(answer, "GrantId"), old_id);
-		json_free(grant(key, "second"));
-	}
+	json_free(answer);
+	answer = call("ListGrants", "{\"KeyId\": \"%s\"}", key);
+	ck_assert_uint_eq(json_count(json_member(answer, "Grants")), 1);
+	ck_assert_str_eq(text_of(json_first(json_member(answer, "Grants")), "GrantId"), old_id);
+	ck_assert_uint_eq(count_index_rows(), 1);
+	json_free(answer);
+	answer = call("RevokeGrant", "{\"KeyId\": \"%s\", \"GrantId\": \"%s\"}", key, old_id);
+	ck_assert_uint_eq(count_index_rows(), 0);
 	json_free(answer);
 	json_free(made);
 }
@@ -257,7 +330,8 @@ int main(void)
 	tcase_add_checked_fixture(cases, open_estate, close_estate);
 	tcase_add_test(cases, responses_identify_the_key_material_of_a_ciphertext);
 	tcase_add_test(cases, removing_a_key_removes_its_grant_rows);
-	tcase_add_test(cases, old_grant_of_a_multi_region_key_is_recognized);
+	tcase_add_test(cases, index_row_of_an_old_grant_is_unlisted_and_removed_with_the_grant);
+	tcase_add_test(cases, stored_key_with_only_a_rotation_start_is_rotated);
 	tcase_add_test(cases, p521_import_with_rsa_2048_oaep_is_rejected);
 	tcase_add_test(cases, ciphertexts_decrypt_across_der_length_boundaries);
 	tcase_add_test(cases, corrupting_any_ciphertext_byte_fails_decryption);
