@@ -9,14 +9,12 @@
 #include "cli/args.h"
 #include "cli/reply.h"
 #include "commands/localhsm/app.h"
-#include "commands/localhsm/inventory-option.h"
 #include "commands/localhsm/output.h"
 #include "localhsm/host.h"
 
 enum option {
 	OPT_PLAN,
 	OPT_INVENTORY,
-	OPT_LISTS,
 	OPT_RESULTS,
 	OPT_DESTINATION_CLUSTER_ID,
 	OPT_ALLOW_NEW_KEYS,
@@ -32,9 +30,12 @@ static const struct option_spec options[] = {
 	.metavar = "FILE",
 	.flags = OPTION_REQUIRED,
 	.help = "The plan.json file that 'localhsm plan --runbook DIR' created"},
-    INVENTORY_OPTIONS(OPT_INVENTORY, 1,
-	"The inventory of both clusters, saved by the 'collect' script after the "
-	"migration"),
+    [OPT_INVENTORY] = {.name = "inventory",
+	.type = OPTION_PATH,
+	.metavar = "DIR",
+	.flags = OPTION_REQUIRED,
+	.help = "The inventory of both clusters, saved by the 'collect' script after the "
+		"migration"},
     [OPT_RESULTS] = {.name = "results",
 	.type = OPTION_PATH,
 	.metavar = "FILE",
@@ -58,7 +59,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 {
 	struct verify_request request = {
 	    .plan = args_text(args, OPT_PLAN),
-	    .lists = inventory_option_path(args, OPT_INVENTORY),
+	    .lists = args_text(args, OPT_INVENTORY),
 	    .results = args_text(args, OPT_RESULTS),
 	    .destination_id = args_text(args, OPT_DESTINATION_CLUSTER_ID),
 	    .allows_new_keys = args_has(args, OPT_ALLOW_NEW_KEYS),

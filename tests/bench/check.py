@@ -13,7 +13,7 @@ import lab
 from plan import COLLECT
 
 LIST = ["cloudhsm-cli", "key", "list", "--verbose", "--max-items", str(bench.FULL)]
-COMMANDS = (*(f"check --output {form}" for form in ("json", "text", "html")), "check --lists lists --output json",
+COMMANDS = (*(f"check --output {form}" for form in ("json", "text", "html")), "check --inventory lists --output json",
             "status --output json")
 
 

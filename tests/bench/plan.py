@@ -35,7 +35,7 @@ def main(rounds="7"):
         estate.write("people", "".join(f"{user}:{lab.PASSWORD}\n"
                                        for user in ("admin admin", "crypto-user alice", "crypto-user bob")))
         estate.lab_command("run", "--", "sh", COLLECT, "--cluster-id", source, "--credentials", "people", "lists")
-        plans["KMS, with `--lists`"] = ["--lists", "lists", *targets["KMS"]]
+        plans["KMS, with `--inventory`"] = ["--inventory", "lists", *targets["KMS"]]
         bench.title(f"Plan for {KEYS:,} keys", "Time", "`key list --verbose`", "Ratio", "Memory")
         for name, words in plans.items():
             costs = [(side.cost("localhsm", "plan", "--source-cluster-id", source, *words),

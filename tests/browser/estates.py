@@ -61,7 +61,7 @@ def write_documents(estate):
     estate.run("localhsm", "run", "--", "sh", COLLECT, "--cluster-id", blue, "--cluster-id", green,
                "--credentials", "people", "lists")
     commands = {"status": ["--all"], "report": ["--all"], "plan": both, "check": [],
-                "verify": ["--plan", "move/plan.json", "--lists", "lists"]}
+                "verify": ["--plan", "move/plan.json", "--inventory", "lists"]}
     return {command: estate.write(f"{command}.html", estate.run("localhsm", command, *words, "--output", "html").stdout)
             for command, words in commands.items()}
 

@@ -394,7 +394,7 @@ class InputTest(SignLab):
         self.assertEqual(verified.status, 0, str(verified))
         self.assertRefused(limited(sign + " --data-type digest"),
                            f"Invalid data length: the digest has {length} bytes, and 32 are expected")
-        self.assertRegex(limited("localhsm verify --plan image --lists .").stdout,
+        self.assertRegex(limited("localhsm verify --plan image --inventory .").stdout,
                          r"image: File is too large: .* ran out after \d+ bytes")
 
     def test_a_file_that_is_no_signature(self):

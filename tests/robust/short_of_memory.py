@@ -58,7 +58,7 @@ class ShortOfMemoryTest(LabTest):
         users = [lists.user("admin", "admin"), lists.user("alice", "crypto-user")]
         keys = [lists.key(hex(0x40000 + number), f"key{number}") for number in range(3)]
         lists.write(self.estate.path("lists"), lists.collected(lists.CLUSTER, users, keys))
-        words = "localhsm", "check", "--lists", "lists"
+        words = "localhsm", "check", "--inventory", "lists"
         whole = json.loads(self.run_short(0, *words).stdout)
         count = int(self.estate.read("count"))
         for at in range(1, count, 1 if os.environ.get("LOCALHSM_TEST_FULL_SIZE") else count // (4 * SAMPLE)):

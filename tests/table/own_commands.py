@@ -18,10 +18,10 @@ JUDGES = {"check", "doctor", "verify", "drill", "parity", "compare", "plan"}
 # Arguments that make each command syntactically valid. The command then fails at once, because there is no estate and
 # the named files don't exist.
 WORDS = {
-    "approve": ["absent"], "check": ["--lists", "absent"], "clock advance": [], "down": ["--yes"],
+    "approve": ["absent"], "check": ["--inventory", "absent"], "clock advance": [], "down": ["--yes"],
     "drill": ["--apply", "absent", "--request", "true", "--", "true"],
     "fault set": ["--kind", "slow"], "parity": ["absent"],
-    "plan": ["--to", "cluster"], "twin": ["absent"], "verify": ["--plan", "absent", "--lists", "absent"],
+    "plan": ["--to", "cluster"], "twin": ["absent"], "verify": ["--plan", "absent", "--inventory", "absent"],
 }
 # Options whose meaning or allowed values legitimately differ between commands, with the reason.
 OWN_VALUES = {
@@ -166,7 +166,7 @@ class OwnCommandsTest(LabTest):
             "status", "check", "plan --to kms", "report", "audit-log", "api-log --output text", "check --help",
             "compare --source-snapshot before --output text --check", "check --cluster-id " + "x" * 30,
             "api-log --since yesterday", "status --region eu-west-1")]
-        cases += [(migrated, "verify --plan runbook/plan.json --lists runbook/lists-real")]
+        cases += [(migrated, "verify --plan runbook/plan.json --inventory runbook/lists-real")]
         for estate, words in cases:
             with self.subTest(words=words):
                 lines = self.screen(estate, 60, *words.split())

@@ -13,7 +13,7 @@ from lab import ALICE, LabTest
 MARKUP = "]]></failure><x a=\"&amp;'\">"
 LABEL = MARKUP + "\x1b[2J\n\t\uffff\ufffe\u202e\u00fc"
 SHOWN = MARKUP + r"\u{1b}[2J\n\t\u{ffff}\u{fffe}\u{202e}" + "\u00fc"
-VERIFY = ("--plan", "runbook/plan.json", "--lists", "runbook/lists-real")
+VERIFY = ("--plan", "runbook/plan.json", "--inventory", "runbook/lists-real")
 TAGS = {"testsuites", "testsuite", "testcase", "failure", "skipped", "system-out"}
 
 
@@ -63,7 +63,7 @@ class VerdictTest(LabTest):
 
     def test_check_with_an_inventory_and_without_clusters(self):
         estate = self.lab.estate("listed")
-        tests, data = self.junit(estate, "check", "--lists", "lists", "--fail-on", "never")
+        tests, data = self.junit(estate, "check", "--inventory", "lists", "--fail-on", "never")
         self.assertEqual(self.having(tests, "skipped") & {row.get("rule") for row in data["not-checked"]},
                          {row["rule"] for row in data["not-checked"] if "rule" in row})
         tests, _ = self.junit(estate, "check")

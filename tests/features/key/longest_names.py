@@ -43,7 +43,7 @@ class LongestNames(LabTest):
         estate.lab_command("run", "--", "bash", "move/migrate.sh", "--rehearsal", "--credentials", "people")
         self.assertEqual(self.keys(estate, "--cluster-id", destination), KEYS)
         lists = estate.path("move", "lists-rehearsal")
-        self.assertTrue(estate.lab_command("verify", "--plan", "move/plan.json", "--lists", lists).data["complete"])
+        self.assertTrue(estate.lab_command("verify", "--plan", "move/plan.json", "--inventory", lists).data["complete"])
 
         label, id_ = next(iter(KEYS.items()))
         estate.ask("key", "set-attribute", "--filter", "attr.label=" + label, "--name", "id", "--value",

@@ -96,7 +96,7 @@ class CopiesTest(LabTest):
 
     def verify(self, plan, directory):
         self.estate.write("plan.json", plan)
-        result = self.estate.run("localhsm", "verify", "--plan", "plan.json", "--lists", directory)
+        result = self.estate.run("localhsm", "verify", "--plan", "plan.json", "--inventory", directory)
         return copies_of_verify(result.data)
 
     def assert_compare_pairs(self, estate, ids, keys, copies):
@@ -138,7 +138,8 @@ class CopiesTest(LabTest):
         ids = LISTED_IDS.values()
         self.save("before", {**keys, "destination": []}, lists.BEFORE_MIGRATION)
         self.save("lists", keys, lists.AFTER_MIGRATION)
-        before, after = (self.estate.lab_command("plan", "--lists", each, *both(*ids)) for each in ("before", "lists"))
+        before, after = (self.estate.lab_command("plan", "--inventory", each, *both(*ids))
+                         for each in ("before", "lists"))
         copies = copies_of_plan(after.data)
         self.assert_certain_copies_are_true(copies)
         # A plan from before the copies existed must be verified with the same pairs that the later plan finds.

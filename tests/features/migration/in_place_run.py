@@ -202,7 +202,7 @@ class InPlaceTest(RunbookTest):
         self.assertRegex(result.stderr, '"ledger" failed.*roll back.*--leave-key.*Don\'t overwrite the files')
         self.assertNotIn("Run the 'collect' script again", result.stdout + result.stderr)
         self.assertIn(ROLLBACK, result.stdout)
-        self.estate.lab_command("plan", "--lists", "lists", "--to", "cluster", "--leave-key", "ledger", "--runbook",
+        self.estate.lab_command("plan", "--inventory", "lists", "--to", "cluster", "--leave-key", "ledger", "--runbook",
                                 str(self.book))
         self.migrate()
         self.assertEqual(len(self.aws("cloudhsmv2", "describe-clusters")["Clusters"]), 1)
