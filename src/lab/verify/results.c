@@ -119,8 +119,7 @@ static int read_table(struct verification *verification, const char *path, struc
 		bytes_done(&data);
 		return rc;
 	}
-	if (decoded_open(&text, bytes_text(&data), data.len) != 0)
-		rc = error_raise(err, ERR_MEMORY);
+	rc = decoded_open_file(&text, path, bytes_text(&data), data.len, err);
 	table = (struct table){text.start, text.start + text.len};
 	if (rc == 0 && !read_header(&table))
 		rc = error_raisef(err, ERR_VERIFY,
