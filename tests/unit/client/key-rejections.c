@@ -395,10 +395,9 @@ START_TEST(a_request_logs_in_to_the_hsm_that_replaced_all_others)
 }
 END_TEST
 
-START_TEST(strict_mode_rejects_a_token_for_a_service_without_a_quorum)
+START_TEST(the_quorum_service_needs_a_quorum_before_it_has_tokens)
 {
 	log_in_again("admin", ROLE_ADMIN);
-	forbid(LENIENCY_QUORUM_TOKEN_WHILE_OFF);
 	refuse(generate(QUORUM_QUORUM, "token"), ERR_QUORUM_OFF, "");
 	succeed(generate(QUORUM_USER, "token"));
 }
@@ -655,7 +654,7 @@ int main(void)
 	tcase_add_test(tests, mfa_needs_a_signature_only_for_each_hsm_that_sent_a_challenge);
 	tcase_add_test(tests, a_certificate_that_the_cluster_lacks_cannot_be_read);
 	tcase_add_test(tests, a_request_logs_in_to_the_hsm_that_replaced_all_others);
-	tcase_add_test(tests, strict_mode_rejects_a_token_for_a_service_without_a_quorum);
+	tcase_add_test(tests, the_quorum_service_needs_a_quorum_before_it_has_tokens);
 	tcase_add_loop_test(
 	    tests, a_library_can_keep_using_a_key_that_is_left_on_one_hsm, 0, ARRAY_LENGTH(losses));
 	tcase_add_loop_test(tests, only_java_can_use_a_key_that_it_looked_up_before_an_outage,

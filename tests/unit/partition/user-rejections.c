@@ -173,7 +173,7 @@ START_TEST(under_the_alternative_a_locked_user_cannot_approve)
 }
 END_TEST
 
-START_TEST(strict_mode_keeps_the_user_quorum_within_the_quorum_for_changing_it)
+START_TEST(the_user_quorum_stays_within_the_quorum_for_changing_it)
 {
 	struct partition_session dave;
 
@@ -182,7 +182,6 @@ START_TEST(strict_mode_keeps_the_user_quorum_within_the_quorum_for_changing_it)
 	register_key(&dave, BOB_KEY);
 	partition_session_done(&dave);
 	succeed(set_value(&admin, QUORUM_USER, 3));
-	forbid(LENIENCY_USER_ABOVE_QUORUM);
 	refuse(set_value(&admin, QUORUM_QUORUM, 2), ERR_QUORUM_VALUE);
 	succeed(set_value(&admin, QUORUM_QUORUM, 3));
 }
@@ -213,7 +212,7 @@ int main(void)
 	tcase_add_test(tests, copies_of_a_user_must_agree_on_mfa_and_quorum);
 	tcase_add_test(tests, an_approver_needs_a_registered_key_and_access_to_the_key);
 	tcase_add_test(tests, under_the_alternative_a_locked_user_cannot_approve);
-	tcase_add_test(tests, strict_mode_keeps_the_user_quorum_within_the_quorum_for_changing_it);
+	tcase_add_test(tests, the_user_quorum_stays_within_the_quorum_for_changing_it);
 	tcase_add_test(tests, under_the_alternative_a_client_certificate_needs_a_trust_anchor);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
