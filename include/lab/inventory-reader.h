@@ -165,6 +165,7 @@ struct listed_hsm {
 struct listed_backup {
 	char backup_id[RESOURCE_ID_MAX + 1];
 	int64_t created; /* Creation time in microseconds since 1970. */
+	int64_t paused;  /* The time since then that a simulated backup spent in snapshots. */
 	bool never_expires;
 	bool is_copy;                /* True if the backup was copied from another Region. */
 	char region[REGION_MAX + 1]; /* The backup's Region, or "" if unknown. */

@@ -254,13 +254,6 @@ MUST_CHECK int signing_keys_pack(struct store *store, struct secret *packed, str
 /* Saves the packed keys that the directory 'home' lacks. 'store' is the snapshot's database. */
 MUST_CHECK int signing_keys_unpack(struct store *store, const struct secret *packed,
     const char *home, const struct file_owner *owner, struct error *err);
-/*
- * Writes a database image, its encryption key, and the result of signing_keys_pack() to a file.
- * 'home' is the estate's directory.
- */
-MUST_CHECK int snapshot_write(const char *home, const char *path, bool replace,
-    const struct file_owner *owner, const struct secret *key, const struct source *image,
-    const struct secret *signing_keys, struct error *err);
 
 /* Removes the temporary snapshot copies that killed processes left in 'home'. */
 void snapshot_remove_abandoned(const char *home);

@@ -73,7 +73,8 @@ int estate_swap_hsm(struct estate *estate, struct cluster_row *cluster, const st
 
 	hsm.state = HSM_ACTIVE;
 	hsm.state_message[0] = '\0';
-	hsm.created = store_monotonic_now(estate->store);
+	if (rc == 0)
+		rc = store_stamp(estate->store, 0, &hsm.created, err);
 	if (rc == 0)
 		rc = fill(estate, cluster, type, from, &hsm, err);
 	/* Nothing is left that a new one could be filled from. */

@@ -87,8 +87,10 @@ static int make_row(struct estate *estate, const struct cluster_row *cluster, co
 
 	if (rc != 0)
 		return rc;
-	*hsm = (struct hsm_row){
-	    .state = HSM_CREATE_IN_PROGRESS, .created = store_monotonic_now(estate->store)};
+	*hsm = (struct hsm_row){.state = HSM_CREATE_IN_PROGRESS};
+	rc = store_stamp(estate->store, 0, &hsm->created, err);
+	if (rc != 0)
+		return rc;
 	memcpy(hsm->cluster_id, cluster->cluster_id, sizeof(hsm->cluster_id));
 	memcpy(hsm->zone, subnet.zone, sizeof(hsm->zone));
 	memcpy(hsm->subnet_id, subnet.subnet_id, sizeof(hsm->subnet_id));

@@ -57,6 +57,13 @@ static int read_hsms(struct inventory *inventory, struct error *err)
 	return rc;
 }
 
+/* Returns how much older a resource is by the calendar than by the estate's monotonic clock. */
+static int64_t time_paused(struct store *store, int64_t created)
+{
+	return store_now(store) - store_shown(store, created) -
+	       (store_monotonic_now(store) - created);
+}
+
 int inventory_open(struct pool *pool, struct estate *estate, const struct cluster_row *row,
     struct inventory *inventory, struct error *err)
 {
@@ -70,6 +77,7 @@ int inventory_open(struct pool *pool, struct estate *estate, const struct cluste
 	    .state_message = pool_text(pool, row->state_message),
 	    .now = store_now(store),
 	    .created = store_shown(store, row->created),
+	    .paused = time_paused(store, row->created),
 	    .shown = UINT_MAX,
 	    .name = "",
 	    .is_dual_stack = row->dual_stack,
@@ -174,6 +182,7 @@ static struct listed_backup describe_backup(
     const struct inventory *inventory, const struct backup_row *row)
 {
 	struct listed_backup backup = {.created = store_shown(inventory->store, row->created),
+	    .paused = time_paused(inventory->store, row->created),
 	    .never_expires = row->never_expires,
 	    .is_copy = strcmp(row->region, inventory->region) != 0};
 
@@ -226,7 +235,7 @@ static int read_source_backup(struct inventory *inventory, struct error *err)
 	rc = store_cluster_get(inventory->store, source.cluster_id, &owner, &found, err);
 	if (rc == 0 && found) {
 		inventory->backups.source_expires =
-		    listed->created + owner.retention_days * USEC_PER_DAY;
+		    listed->created + listed->paused + owner.retention_days * USEC_PER_DAY;
 		cluster_row_done(&owner);
 	}
 	return rc;

@@ -244,6 +244,7 @@ struct inventory {
 	enum cluster_state state;
 	const char *state_message; /* Explains the cluster's state. May be NULL. */
 	int64_t now, created;
+	int64_t paused; /* The time that a simulated cluster has spent in snapshots. */
 	struct inventory_hsm *hsms;
 	size_t n_hsms;
 

@@ -133,12 +133,14 @@ void rule_backup_age(struct checker *checker)
 	const struct inventory *cluster = checker->cluster;
 	const int64_t newest = cluster->backups.own.created;
 	const int64_t now = cluster->saved.saved_at > 0 ? cluster->saved.saved_at : cluster->now;
+	/* Nothing ages inside a snapshot. */
+	const int64_t backup_age = now - newest - cluster->backups.own.paused;
+	const int64_t cluster_age = now - cluster->created - cluster->paused;
 	char date[TIME_TEXT_SIZE];
 
 	/* Skip a cluster without HSMs, because it doesn't change and gets no new backups. */
 	if (!require_backups(checker) || !checker_require(checker, SHOWN_HSMS) ||
-	    !has_hsms(cluster) ||
-	    now - (newest > cluster->created ? newest : cluster->created) <= BACKUP_AGE_MAX)
+	    !has_hsms(cluster) || backup_age <= BACKUP_AGE_MAX || cluster_age <= BACKUP_AGE_MAX)
 		return;
 	if (cluster->is_from_lists && cluster->saved.saved_at == 0) {
 		checker_note_limit(checker,
@@ -206,7 +208,8 @@ void rule_backup_copy_age(struct checker *checker)
 	const struct listed_backup *copy = &checker->cluster->backups.copy;
 	char date[TIME_TEXT_SIZE];
 
-	if (!require_backups(checker) || !exists(copy) || own->created - copy->created <= WEEK)
+	if (!require_backups(checker) || !exists(copy) ||
+	    own->created + own->paused - (copy->created + copy->paused) <= WEEK)
 		return;
 	finding_begin(checker, NULL);
 	say(checker,

@@ -99,6 +99,14 @@ static void count_backup(const struct search *search, const struct movement_back
 	    !twin_record_shows(search->survey->facts[search->owner].twin, SHOWN_RETENTION);
 }
 
+/* A time that store_stamp() didn't create has no date of its own, so count from the creation. */
+static int64_t shown_expiration(struct store *store, const struct backup_row *row, int64_t until)
+{
+	if (until == 0 || row->state == BACKUP_PENDING_DELETION)
+		return store_shown(store, until);
+	return store_shown(store, row->created) + (until - row->created);
+}
+
 /* Searches one backup for the deleted keys that haven't been found yet. */
 static int search_backup(
     const struct search *search, const struct backup_row *row, int64_t until, struct error *err)
@@ -107,7 +115,7 @@ static int search_backup(
 	struct rollback *rollback = &survey->movement->sites[search->site].rollback;
 	struct movement_backup backup = {.is_copy = row->copied != 0,
 	    .is_pending_deletion = row->state == BACKUP_PENDING_DELETION,
-	    .until = store_shown(survey->estate->store, until)};
+	    .until = shown_expiration(survey->estate->store, row, until)};
 	const size_t before = rollback->n_in_backups;
 	struct partition partition;
 	bool is_presumed = false;
