@@ -72,7 +72,8 @@ static int sign(int len, const unsigned char *data, unsigned char *out, RSA *key
 static int check_raw_block(const unsigned char *block, size_t len, struct error *err)
 {
 	if (block[0] == 0 && block[1] != 2)
-		return hsm_unsupported(err, "RSA decryption with OAEP padding", USE_PKCS11);
+		return hsm_unsupported(
+		    err, "OAEP padding, which the decrypted block appears to have", USE_PKCS11);
 	if (block[0] == 0 && memchr(block + 2, 0, len - 2) == block + len - TLS_PREMASTER_BYTES - 1)
 		return 0;
 	return leniency_check(LENIENCY_ENGINE_NO_PADDING, err);

@@ -139,6 +139,7 @@ class CertificateWalk(lab.LabTest):
             self.command("fault", "set", "--kind", "unreachable", "--hsm-id", hsm)
         self.recover()
         self.connect(self.command("up", "--clone-of", self.cluster, "--hsms", "1").data["cluster-id"])
+        self.model = dict(zip(self.session.find({ck.CLASS: 1}), self.model.values(), strict=True))
         self.compare()
 
 

@@ -61,7 +61,7 @@ class OutageTest(unittest.TestCase):
             self.generate(token=True)
         self.module.call("C_Finalize", None)
         self.start()
-        self.assertEqual(ck.FUNCTION_FAILED, self.encrypt(self.key))
+        self.assertEqual([ck.FUNCTION_FAILED] * 2, [self.encrypt(key) for key in self.session.find({ck.LABEL: "key"})])
 
     def test_cloudhsm_cli_checks_a_key_at_every_use(self):
         self.estate.ask("key", "generate-asymmetric-pair", "ec", "--curve", "secp256r1", "--public-label", "public",

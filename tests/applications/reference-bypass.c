@@ -114,7 +114,8 @@ static const char *agree(EVP_PKEY *key)
 /* Tests RSA decryption without padding. A padding check would turn a wrong result into an error. */
 static const char *decrypt(EVP_PKEY *key)
 {
-	static const unsigned char plain[BLOCK] = {0, 1, 2, 3};
+	/* The engine would take a block that starts with 0 for OAEP. */
+	static const unsigned char plain[BLOCK] = {1, 2, 3};
 	EVP_PKEY_CTX *sender = EVP_PKEY_CTX_new_from_pkey(judge, public_key, NULL);
 	EVP_PKEY_CTX *receiver = EVP_PKEY_CTX_new(key, NULL);
 	unsigned char block[BLOCK], received[BLOCK];

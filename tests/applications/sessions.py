@@ -172,6 +172,7 @@ class SessionTest(unittest.TestCase):
         subprocess.run([program, "--aes-key-wrap-mapping", "zero-pad"], check=True)
         self.module.call("C_Initialize", None)
         user = self.user()
+        wrapping, payload = user.find({ck.WRAP: True})
         self.assertEqual(user.wrap(Mechanism(0x8000216f), wrapping, payload),
                          user.wrap(Mechanism(0x2109), wrapping, payload))
 
@@ -483,7 +484,9 @@ class SessionTest(unittest.TestCase):
         self.refuses(ck.USER_NOT_LOGGED_IN, new.find, {})
         self.refuses(ck.SESSION_HANDLE_INVALID, session.call, "C_CloseSession")
         self.assertEqual([], new.find({}))
-        signature = self.user().run("Sign", ECDSA, private, bytes(32))
+        user = self.user()
+        restored, = user.find({ck.SIGN: True})
+        signature = user.run("Sign", ECDSA, restored, bytes(32))
         # Load the snapshot again. This time, the first call after the load opens a new session.
         self.estate.lab_command("snapshot", "load", "saved", "--replace")
         self.assertEqual(ck.OK, self.user().verify(ECDSA, public, bytes(32), signature))
@@ -556,7 +559,7 @@ class SessionTest(unittest.TestCase):
                 if session.ask("C_CloseSession") == ck.CRYPTOKI_NOT_INITIALIZED:
                     self.module.call("C_Initialize", None)
                     mine = self.user()
-                    mine.run("Sign", ECDSA, private, bytes(32))
+                    mine.run("Sign", ECDSA, mine.find({ck.SIGN: True})[0], bytes(32))
                     self.module.call("C_Finalize", None)
                     status = 0
             finally:

@@ -373,7 +373,8 @@ class DoctorTest(LabTest):
             echo 'user list' >&"${{COPROC[1]}}" && grep -q error_code <&"${{COPROC[0]}}"
             cat /dev/zero >disk/fill || localhsm doctor --output text || rm disk/fill
             localhsm doctor >/dev/null && {KEY}"""
-        done = self.estate.run(*namespaces.WITH_MOUNTS["root"], "bash", "-ec", script, check=True)
+        done = self.estate.run(*namespaces.WITH_MOUNTS["root"], "unshare", "--mount", "bash", "-ec", script,
+                               check=True)
         self.assertRegex(done.stdout, r"(?m)^broken +estate .*[Nn]o space")
 
     def test_expiring_client_certificate_of_a_library_is_reported(self):

@@ -24,6 +24,7 @@ class RenewalTest(LabTest):
         estate.up("saved", "--hsm-type", "hsm1.medium")
         estate.shell('localhsm snapshot save saved && rm -r "$LOCALHSM_HOME"')
         estate.up("old", "--hsm-type", "hsm1.medium", "--hsms", "1")
+        estate.lab_command("set", "lag", "none")
         for library in LIBRARIES:
             estate.run(f"configure-{library}", "--disable-key-availability-check", check=True)
         estate.shell("configure -a 10.0.1.4 && configure-dyn -a 10.0.1.4")
