@@ -444,9 +444,8 @@ const struct command command_configure_pkcs11 = {
 	"Updates etc/cloudhsm-pkcs11.cfg, the configuration file of the PKCS #11 library. Settings "
 	"that you don't specify are unchanged, including settings that localhsm doesn't recognize. "
 	FIRST_FILE_NOTE
-	" If the copy contains several "
-	"clusters, settings apply to all of them until you name one with -a, --cluster-id, or "
-	"add-cluster, which drops the others.\n\n"
+	" If the copy contains several clusters, settings apply to all of them until you name one "
+	"with -a, --cluster-id, or add-cluster, which drops the others.\n\n"
 	"Specify the cluster either by its HSMs' IP addresses (-a) or by its ID (--cluster-id). "
 	"Certificate and key files aren't copied. The configuration stores only their absolute "
 	"paths. A missing or empty certificate or key file causes only a warning, so you can "
@@ -468,7 +467,7 @@ const struct command command_configure_pkcs11 = {
 	.path = "", .summary = "Configure which cluster " library " connects to, and how",         \
 	.description =                                                                             \
 	    "Updates the configuration file of " library ", etc/cloudhsm-" program                 \
-	    ".cfg. Settings that you don't specify are unchanged. " FIRST_FILE_NOTE "\n\n"       \
+	    ".cfg. Settings that you don't specify are unchanged. " FIRST_FILE_NOTE "\n\n"         \
 	    "Specify the cluster either by its HSMs' IP addresses (-a) or by its ID "              \
 	    "(--cluster-id). If the copied file contains several clusters, only the one that "     \
 	    "you specify is kept. Until then, settings apply to all of them.\n\n"                  \
