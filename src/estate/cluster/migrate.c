@@ -146,7 +146,8 @@ int estate_record_client(
 
 /*
  * Sets *is_idle if the cluster has been unused for too long to migrate, but not for long enough to
- * be exempt. If no connection is recorded, the time counts from the creation of the oldest HSM.
+ * be exempt. A cluster that isn't a clone had a client when it was activated, but that connection
+ * is not recorded. For a clone that was never used, the time counts from the clone's creation.
  */
 static int find_idle(struct estate *estate, const struct cluster_row *cluster, int64_t began,
     bool *is_idle, struct error *err)
@@ -155,12 +156,14 @@ static int find_idle(struct estate *estate, const struct cluster_row *cluster, i
 	size_t count = 0, logins = 0;
 	int64_t used = 0;
 	int rc = topology_last_use(estate->store, cluster->cluster_id, CLIENT_ANY_SDK, &used, err);
-	const bool counts_from_creation = used == 0;
+	const bool counts_from_first_hsm = used == 0 && cluster->source_backup_id[0] == '\0';
 
+	if (used == 0 && !counts_from_first_hsm)
+		used = cluster->created;
 	if (rc == 0)
 		rc = store_hsm_list(estate->store, cluster->cluster_id, &hsms, &count, err);
 	for (size_t i = 0; rc == 0 && logins == 0 && i < count; i++) {
-		if (counts_from_creation && (used == 0 || hsms[i].created < used))
+		if (counts_from_first_hsm && (used == 0 || hsms[i].created < used))
 			used = hsms[i].created;
 		rc = store_login_count(estate->store, hsms[i].partition, &logins, err);
 	}
