@@ -39,8 +39,6 @@ RECORDED = {
     "GetResourcePolicy": ({"Policy"}, CUSTODIAN + "test_cloudhsm_backup_statement (2024)"),
     "backup pending deletion": (BACKUP | {"DeleteTimestamp"}, CUSTODIAN + "test_cloudhsm_backup_mark_for_op (2024)"),
 }
-ADDED_BY_DEFAULT = {"CreateCluster": {"SecurityGroup", "TagList"}, "CreateHsm": {"EniId", "EniIp"},
-                    "DeleteCluster": {"TagList"}}
 
 SIGN_CSR = """set -e
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout ca.key -subj /CN=ca -out ca.crt 2>&1
@@ -92,16 +90,13 @@ class RecordedResponsesTest(EndpointTest):
         self.api("RestoreBackup", BackupId=backup["BackupId"])
 
     def test_responses_have_the_recorded_fields(self):
-        for strict, added in ("on", {}), ("off", ADDED_BY_DEFAULT):
-            self.estate.lab_command("set", "strict", strict)
-            responses = dict([*self.cluster_responses(), *self.backup_responses()])
-            for name, (fields, source) in RECORDED.items():
-                with self.subTest(name, strict=strict):
-                    self.assertEqual(fields | added.get(name, set()), set(responses[name]), source)
+        responses = dict([*self.cluster_responses(), *self.backup_responses()])
+        for name, (fields, source) in RECORDED.items():
+            with self.subTest(name):
+                self.assertEqual(fields, set(responses[name]), source)
 
-    def test_strict_mode_returns_a_requested_address(self):
+    def test_a_requested_address_is_returned(self):
         """No recording covers this request. See the guess REQUESTED_ADDRESS."""
-        self.estate.lab_command("set", "strict", "on")
         hsm = self.api("CreateHsm", ClusterId=self.estate.clusters["source"], AvailabilityZone="us-east-1a",
                        IpAddress="10.0.1.77")["Hsm"]
         self.assertEqual((HSM | {"EniIp"}, "10.0.1.77"), (set(hsm), hsm["EniIp"]))

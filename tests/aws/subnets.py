@@ -108,8 +108,8 @@ class SubnetTest(EndpointTest):
     def test_run_queries_ec2_only_with_the_network_option(self):
         self.serve()
         for options, zone in (["--network"], "us-east-1e"), ([], "us-east-1a"):
-            script = ("import boto3; print(*boto3.client('cloudhsmv2').create_cluster(HsmType='hsm1.medium', "
-                      f"SubnetIds=['{subnet('us-east-1e')}'])['Cluster']['SubnetMapping'])")
+            script = ("import boto3; print(*boto3.client('cloudhsmv2').create_cluster(HsmType='hsm2m.medium', "
+                      f"Mode='FIPS', SubnetIds=['{subnet('us-east-1e')}'])['Cluster']['SubnetMapping'])")
             done = self.estate.run("localhsm", "run", *options, "--", sys.executable, "-c", script,
                                    env={"AWS_ENDPOINT_URL": self.ec2}, check=True)
             self.assertEqual(zone, done.stdout.strip())

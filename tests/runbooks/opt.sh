@@ -97,7 +97,8 @@ subnet=$(localhsm status --output json | jq -r '.data.subnets[0]."subnet-id"')
 CLUSTER_ID=$(localhsm cloudhsmv2 create-cluster --hsm-type hsm2m.medium --mode FIPS \
 	--subnet-ids "$subnet" --query Cluster.ClusterId --output text)
 echo "$CLUSTER_ID" >cluster-id
-localhsm cloudhsmv2 create-hsm --cluster-id "$CLUSTER_ID" --availability-zone us-east-1a >/dev/null
+localhsm cloudhsmv2 create-hsm --cluster-id "$CLUSTER_ID" --availability-zone us-east-1a \
+	--ip-address 10.0.1.4 >/dev/null
 localhsm cloudhsmv2 describe-clusters --filters clusterIds="$CLUSTER_ID" \
 	--output text --query 'Clusters[].Certificates.ClusterCsr' >ClusterCsr.csr
 openssl genrsa -out customerCA.key 2048 2>/dev/null

@@ -26,7 +26,8 @@ class Ipv6Test(LabTest):
     def test_dual_stack_cluster_accepts_every_ipv6_notation(self):
         cluster = self.api("create-cluster", "--hsm-type", "hsm2m.medium", "--mode", "FIPS", "--network-type",
                            "DUALSTACK", "--subnet-ids", "subnet-0000000000000001a")["Cluster"]["ClusterId"]
-        hsm = self.api("create-hsm", "--cluster-id", cluster, "--availability-zone", "us-east-1a")["Hsm"]
+        self.api("create-hsm", "--cluster-id", cluster, "--availability-zone", "us-east-1a")
+        hsm, = self.api("describe-clusters", "--filters", f"clusterIds={cluster}")["Clusters"][0]["Hsms"]
         self.estate.shell(f"""localhsm cloudhsmv2 describe-clusters --filters clusterIds={cluster} --output text \\
             --query 'Clusters[].Certificates.ClusterCsr' |
             openssl x509 -req -CA customerCA.crt -CAkey customerCA.key -out cluster.crt""")

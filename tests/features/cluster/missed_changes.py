@@ -263,33 +263,34 @@ class MigrationTest(MissedChangeTest):
         clusters = self.estate.lab_command("cloudhsmv2", "describe-clusters").answer["Clusters"]
         self.assertEqual([(clusters[0]["State"], clusters[0]["HsmType"])], [("ACTIVE", hsm_type)])
 
-    def expect_all(self):
-        """Asserts that alice and bob can log in to every HSM and see their keys, including the shared one."""
-        for name, labels in ("alice", {"alices"}), ("bob", {"alices", "bobs"}):
-            for _ in range(6):
-                result = self.estate.cli("key", "list", as_user=signing.pin(name), check=True)
-                self.assertEqual(result.stderr, "")
-                self.assertEqual({key["attributes"]["label"] for key in result.data["matched_keys"]}, labels)
-        users = self.estate.ask("user", "list")["users"]
-        self.assertEqual({user["cluster-coverage"] for user in users}, {"full"})
-
-    def test_type_change_and_rollback_keep_inconsistent_users_and_keys(self):
+    def test_type_change_keeps_inconsistent_users_and_keys_repairable(self):
         self.estate = self.lab.estate(OLD)
-        first, second = hsm_ids(self.estate)
-        for lost, name in (first, "alice"), (second, "bob"):
+        for lost, name in zip(hsm_ids(self.estate), ("alice", "bob")):
             self.lose(lost)
             self.estate.ask(*create(name), as_user=ADMIN)
             self.estate.ask(*AES, f"{name}s", as_user=signing.pin(name))
             self.find()
-        self.estate.make_users("bob")
-        self.lose(first)
-        self.estate.ask("key", "share", "--filter", "attr.label=alices", "--username", "bob", "--role", USER_ROLE,
-                        as_user=ALICE)
-        self.find()
+        users = self.estate.ask("user", "list")
         self.change_type("hsm2m.medium")
-        self.expect_all()
-        self.change_type("hsm1.medium")
-        self.expect_all()
+        self.assertEqual(self.estate.ask("user", "list"), users)
+        self.estate.make_users("alice", "bob")
+        self.estate.lab_command("clock", "advance", "--by", "1h")
+        for name in "alice", "bob":
+            key, = self.estate.ask("key", "list", "--verbose", as_user=signing.pin(name))["matched_keys"]
+            self.assertEqual((key["attributes"]["label"], key["key-info"]["cluster-coverage"]), (f"{name}s", "full"))
+
+    def test_backup_after_a_type_change_still_copies_the_hsm_that_missed_nothing(self):
+        for outdated in range(2):
+            with self.subTest(outdated=outdated):
+                self.estate = self.lab.estate(OLD)
+                self.estate.make_users("alice")
+                self.lose(hsm_ids(self.estate)[outdated])
+                self.estate.ask(*set_password("alice", password="N3w-Passw0rd"), as_user=ADMIN)
+                self.find()
+                self.change_type("hsm2m.medium")
+                clone = self.estate.lab_command("up", "--clone-of", self.estate.clusters["source"]).data["cluster-id"]
+                self.estate.ask("key", "list", "--cluster-id", clone,
+                                as_user=signing.pin("alice", password="N3w-Passw0rd"))
 
 
 class CopyTest(MissedChangeTest):
@@ -307,29 +308,47 @@ class CopyTest(MissedChangeTest):
         """Clones the cluster, and returns the option that selects the clone."""
         return "--cluster-id", self.estate.lab_command("up", "--clone-of", self.source[1]).data["cluster-id"]
 
+    def last_backup(self):
+        query = "sort_by(Backups, &CreateTimestamp)[-1].BackupId"
+        return self.estate.lab_command("cloudhsmv2", "describe-backups", "--query", query).answer
+
     def miss(self, hsm, *commands, as_user=ADMIN):
         self.lose(hsm)
         for words in commands:
             self.estate.ask(*words, as_user=as_user)
         self.find()
 
-    def test_admins_of_a_clone_can_meet_its_quorum(self):
-        value = "quorum", "token-sign", "set-quorum-value", "--service", "user", "--value"
-        delete = "user", "delete", "--username", "third", "--role", "admin"
-        grow, shrink = ((*value, "1"), create("third", "admin"), (*value, "3")), ((*value, "1"), delete, (*value, "2"))
-        # The merge starts from the first HSM, so the clone has that HSM's admins.
-        for changes, misses, expected in (grow, 0, 2), (grow, 1, 3), (shrink, 0, 3), (shrink, 1, 2):
-            with self.subTest(change=changes[1][1], misses=misses):
-                self.setUp()
-                self.estate.ask(*create("second", "admin"), as_user=ADMIN)
-                self.miss(self.hsms[1 - misses]["HsmId"], create("bob"))
-                for words in grow if changes is shrink else [(*value, "2")]:
-                    self.estate.ask(*words, as_user=ADMIN)
-                self.miss(self.hsms[misses]["HsmId"], *changes)
-                clone = self.clone()
-                roles = [user["role"] for user in self.estate.ask("user", "list", *clone)["users"]]
-                quorum = self.estate.ask("quorum", "token-sign", "list-quorum-values", *clone)["user"]
-                self.assertEqual((roles.count("admin"), quorum), (expected, expected))
+    def test_deleted_hsm_leaves_its_own_backup_if_every_hsm_missed_a_change(self):
+        self.miss(self.first, create("alice"))
+        self.miss(self.second, create("bob"))
+        self.estate.lab_command("cloudhsmv2", "delete-hsm", *self.source, "--hsm-id", self.second)
+        self.assertIn(f"is a copy of {self.second}, and is missing the user bob", self.estate.log())
+        restored = self.estate.lab_command("up", "--source-backup-id", self.last_backup()).data["cluster-id"]
+        names = {user["username"] for user in self.estate.ask("user", "list", "--cluster-id", restored)["users"]}
+        self.assertEqual(names & {"alice", "bob"}, {"alice"})
+
+    def test_replication_overrides_a_deletion_that_reached_only_one_hsm(self):
+        self.estate.make_users("alice", "bob")
+        self.estate.ask(*AES, "one", as_user=ALICE)
+        original = self.clone()[1]
+        clusters = "--source-cluster-id", original, "--destination-cluster-id", self.source[1]
+        for noun, which, who in (("key", ("--filter", "attr.label=one"), ALICE),
+                                 ("user", ("--username", "bob", "--role", USER_ROLE), ADMIN)):
+            self.miss(self.second, (noun, "delete", *which, *self.source), as_user=who)
+            both = {**who, **{f"DESTINATION_{name}": value for name, value in who.items()}}
+            self.miss(self.first, (noun, "replicate", *which, *clusters), as_user=both)
+        clone = self.clone()
+        self.assertEqual(self.estate.ask("key", "list", *clone, as_user=ALICE)["total_key_count"], 1)
+        self.assertIn("bob", [user["username"] for user in self.estate.ask("user", "list", *clone)["users"]])
+
+    def test_backup_gets_the_tags_that_its_cluster_has_at_that_time(self):
+        earlier = self.last_backup()
+        self.estate.lab_command("cloudhsmv2", "tag-resource", "--resource-id", self.source[1],
+                                "--tag-list", "Key=team,Value=payments")
+        self.add_hsm()
+        for backup, has_tag in (earlier, False), (self.last_backup(), True):
+            tags = self.estate.lab_command("cloudhsmv2", "list-tags", "--resource-id", backup).answer["TagList"]
+            self.assertEqual({"Key": "team", "Value": "payments"} in tags, has_tag)
 
     def test_newer_hsm_has_a_namesake_only_if_it_copied_an_hsm_that_missed_the_deletion(self):
         replace = ("user", "delete", "--username", "alice", "--role", USER_ROLE), create("alice")

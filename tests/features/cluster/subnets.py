@@ -116,11 +116,12 @@ class DeclaredTest(Subnets):
         self.assertEqual(result.status, 0, str(result))
         return [item["action"] for item in result.data["items"]]
 
-    def place(self, cluster):
+    def place_of(self, cluster_id):
+        cluster, = self.call("describe-clusters", "--filters", f"clusterIds={cluster_id}").answer["Clusters"]
         return cluster["VpcId"], cluster["SecurityGroup"], cluster["SubnetMapping"]
 
-    def place_of(self, cluster_id):
-        return self.place(self.call("describe-clusters", "--filters", f"clusterIds={cluster_id}").answer["Clusters"][0])
+    def place_of_new(self, *subnets):
+        return self.place_of(self.create(*subnets).answer["Cluster"]["ClusterId"])
 
     def test_new_clusters_use_the_declared_vpc_zones_and_security_group(self):
         self.estate.lab_command("set", "strict", "on")
@@ -149,13 +150,13 @@ class DeclaredTest(Subnets):
         first = self.create(NEW[0]).answer["Cluster"]["ClusterId"]
         self.assertEqual(self.actions(network(VPC, self.ZONES, GROUP)), ["unchanged"] * 4)
         self.assertEqual(self.actions(network(VPC, {NEW[3]: "us-east-1c"})), ["created"])
-        self.assertEqual(self.create(NEW[3]).answer["Cluster"]["SecurityGroup"], GROUP)
+        self.assertEqual(self.place_of_new(NEW[3])[1], GROUP)
         self.assertEqual(self.actions(network(VPC, {NEW[3]: "us-east-1c"}, OTHER_GROUP)), ["unchanged", "changed"])
-        self.assertEqual(self.create(NEW[0]).answer["Cluster"]["SecurityGroup"], OTHER_GROUP)
+        self.assertEqual(self.place_of_new(NEW[0])[1], OTHER_GROUP)
         self.assertEqual(self.place_of(first)[1], GROUP)
 
     def test_strict_mode_rejects_undeclared_subnets_in_the_same_region(self):
-        self.assertEqual(self.place(self.create(NEW[3], NEW[0]).answer["Cluster"])[:2], (VPC, GROUP))
+        self.assertEqual(self.place_of_new(NEW[3], NEW[0])[:2], (VPC, GROUP))
         self.estate.lab_command("set", "strict", "on")
         for subnet in (STANDARD_A, NEW[3], NEW[4]):
             self.assertMissing(self.create(NEW[0], subnet), subnet)
@@ -211,7 +212,7 @@ class DeclaredTest(Subnets):
         self.estate.lab_command("snapshot", "save", "lab.snapshot")
         snapshot, self.estate = self.estate.path("lab.snapshot"), self.lab.estate("none")
         self.estate.lab_command("snapshot", "load", "--replace", snapshot)
-        self.assertEqual(self.place(self.create(NEW[0]).answer["Cluster"]), (VPC, GROUP, {"us-east-1f": NEW[0]}))
+        self.assertEqual(self.place_of_new(NEW[0]), (VPC, GROUP, {"us-east-1f": NEW[0]}))
 
     def test_example_network_file_can_be_applied(self):
         cluster = self.estate.lab_command("apply", DECLARED_NETWORK).data["clusters"][0]["cluster-id"]

@@ -638,7 +638,7 @@ class BrokenFileTest(Approvals):
         spoilt = self.estate.path("unsigned.token")
         token = good["tokens"][0]
         other = base64.b64encode(bytes(32)).decode()
-        admin_token = self.member("admin").token("quorum", "service.token")
+        admin_token = self.member("admin").token("cluster", "service.token")
 
         def one(**members):
             return {**good, "tokens": [{**token, **members}]}

@@ -120,12 +120,12 @@ START_TEST(cluster_is_made_changed_and_deleted)
 	expect("Cluster.State", "CREATE_IN_PROGRESS");
 	expect("Cluster.CreateTimestamp", "1795190400.000");
 	expect("Cluster.SubnetMapping.us-east-1a", SUBNET_A);
-	expect("Cluster.TagList.0.Value", "payments");
 	expect("Cluster.BackupRetentionPolicy.Value", "30");
 	value_at(bytes_text(&output), "Cluster.ClusterId", id, sizeof(id));
 	works("DescribeClusters", "{\"Filters\": {\"clusterIds\": [\"%s\"]}, \"MaxResults\": 25}",
 	    id);
 	expect("Clusters.0.State", "UNINITIALIZED");
+	expect("Clusters.0.TagList.0.Value", "payments");
 	expect("NextToken", "");
 	works("ModifyCluster",
 	    "{\"ClusterId\": \"%s\", \"BackupRetentionPolicy\": {\"Type\": \"DAYS\", \"Value\": "

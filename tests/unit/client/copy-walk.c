@@ -1,7 +1,6 @@
 /*
  * A random walk over users, sharing, outages, and new HSMs. After each new HSM, it checks that:
  * - No HSM gives a user a key that no HSM gave that user before. A namesake is another user.
- * - A user who was locked on any HSM is locked on the new HSM.
  * - If an HSM has missed no change, the new HSM has the same contents.
  *
  * The walk tracks the identity of each user itself, and never reads the audit logs. Set
@@ -15,7 +14,7 @@ static const char *const names[USERS] = {"alice", "bob", "dora"};
 
 /* What one HSM has under one username. */
 struct account {
-	bool exists, is_locked;
+	bool exists;
 	unsigned char hash[32];
 	int person;           /* The step that last deleted the name before the user's creation. */
 	int secret;           /* The step that set the password. */
@@ -72,7 +71,6 @@ static void read_account(const struct partition *hsm, size_t user, struct accoun
 	struct user_row row = {.failures = 0};
 
 	succeed(store_user_get(hsm->store, hsm->row.id, names[user], &row, &account->exists, &err));
-	account->is_locked = account->exists && partition_user_is_locked(&row);
 	account->keys = account->owned = 0;
 	memcpy(account->hash, row.verifier.hash, sizeof(account->hash));
 	if (!before.exists)
@@ -296,9 +294,6 @@ static void check_copy(const struct member *source, struct member *copy)
 			own->person = theirs->person;
 			own->secret = theirs->secret;
 		}
-		require(is_strict || !own->exists || own->is_locked || !theirs->is_locked);
-		require(
-		    is_strict || (own->owned & source->unextractable & ~copy->unextractable) == 0);
 		require(
 		    !is_whole || same_password(own, theirs) || (!own->exists && !theirs->exists));
 		require(!is_whole || own->keys == theirs->keys);

@@ -1,6 +1,6 @@
 /*
- * Tests that a new HSM receives the merged contents of the cluster's existing HSMs, even if each of
- * those HSMs missed different changes.
+ * Tests which of a cluster's inconsistent HSMs a new HSM is a copy of, and which keys it then
+ * receives by synchronization.
  */
 #include "localhsm/mtls.h"
 #include "client-quorum-fixture.h"
@@ -149,13 +149,10 @@ START_TEST(new_hsm_gets_the_latest_version_of_each_user)
 	ck_assert_int_eq(secret_set_text(&password, "Passw0rd!"), 0);
 	switch_to("carol", ROLE_ADMIN);
 	succeed(register_key(BOB_KEY));
-	lose(&second);
-	switch_to("admin", ROLE_ADMIN);
-	succeed(create("gus", ROLE_ADMIN, NULL));
 	lose(NULL);
 	third = create_hsm(first.cluster_id, "us-east-1a");
 	ck_assert(!has_user(third.eni_ip, "dora"));
-	ck_assert(has_user(third.eni_ip, "finn") && has_user(third.eni_ip, "gus"));
+	ck_assert(has_user(third.eni_ip, "finn"));
 	there = user_on(second.eni_ip, "erin");
 	here = user_on(third.eni_ip, "erin");
 	ck_assert_mem_eq(there.verifier.hash, here.verifier.hash, sizeof(here.verifier.hash));
@@ -164,48 +161,6 @@ START_TEST(new_hsm_gets_the_latest_version_of_each_user)
 	ck_assert(here.quorum);
 	ck_assert_uint_eq(there.public_key_len, here.public_key_len);
 	ck_assert_mem_eq(there.public_key, here.public_key, here.public_key_len);
-}
-END_TEST
-
-/*
- * Checks that admin changes that bypassed the quorum don't reach a new HSM. The HSM 'missed' is
- * offline when the quorum is set, so a single admin can then add and change admins on it. If
- * 'raise' is true, the quorum is set on that HSM afterward.
- */
-static void expect_no_spread(
-    const struct hsm_view *missed, const struct hsm_view *other, bool raise)
-{
-	struct hsm_view third;
-	struct user_row there, here;
-
-	lose(missed);
-	succeed(set_value(QUORUM_USER, 2));
-	lose(other);
-	succeed(create("eve", ROLE_ADMIN, NULL));
-	succeed(create("finn", ROLE_CRYPTO_USER, NULL));
-	ck_assert_int_eq(secret_set_text(&password, "An0therPassw0rd"), 0);
-	succeed(user_change_password(connection, "carol", ROLE_ADMIN, &password, NULL, &err));
-	if (raise)
-		succeed(set_value(QUORUM_USER, 2));
-	lose(NULL);
-	third = create_hsm(first.cluster_id, "us-east-1a");
-	ck_assert_uint_eq(open_hsm(third.eni_ip).row.quorum[QUORUM_USER], 2);
-	ck_assert(has_user(missed->eni_ip, "eve") && !has_user(third.eni_ip, "eve"));
-	ck_assert(has_user(third.eni_ip, "finn"));
-	there = user_on(other->eni_ip, "carol");
-	here = user_on(third.eni_ip, "carol");
-	ck_assert_mem_eq(there.verifier.hash, here.verifier.hash, sizeof(here.verifier.hash));
-}
-
-START_TEST(admins_do_not_spread_from_an_hsm_without_the_quorum)
-{
-	expect_no_spread(&first, &second, false);
-}
-END_TEST
-
-START_TEST(admins_do_not_spread_from_an_hsm_that_got_a_quorum_later)
-{
-	expect_no_spread(&second, &first, true);
 }
 END_TEST
 
@@ -234,86 +189,6 @@ static void expect_anchors(const char *ip, const char *one, const char *other)
 	anchor_rows_free(anchors, count);
 }
 
-START_TEST(new_hsm_gets_all_trust_anchors_except_deregistered_ones)
-{
-	struct hsm_view third;
-
-	lose(&first);
-	succeed(add_anchor(client_ca));
-	lose(&second);
-	succeed(add_anchor(p384_root));
-	lose(NULL);
-	third = create_hsm(first.cluster_id, "us-east-1a");
-	expect_anchors(third.eni_ip, p384_root, client_ca);
-	succeed(delete_hsm(first.cluster_id, third.hsm_id));
-	lose(&first);
-	succeed(mtls_deregister(connection, 1, NULL, &err));
-	lose(NULL);
-	third = create_hsm(first.cluster_id, "us-east-1a");
-	expect_anchors(third.eni_ip, NULL, NULL);
-}
-END_TEST
-
-START_TEST(an_anchor_does_not_spread_from_an_hsm_without_the_quorum)
-{
-	const struct hsm_view *missed = _i ? &first : &second, *other = _i ? &second : &first;
-
-	succeed(add_anchor(client_ca));
-	lose(missed);
-	succeed(set_value(QUORUM_CLUSTER, 2));
-	lose(other);
-	succeed(add_anchor(p384_root));
-	succeed(mtls_deregister(connection, 1, NULL, &err));
-	lose(NULL);
-	expect_anchors(missed->eni_ip, p384_root, NULL);
-	expect_anchors(create_hsm(first.cluster_id, "us-east-1a").eni_ip, client_ca, NULL);
-}
-END_TEST
-
-/* Adds a third HSM to the cluster, and leaves only the first HSM reachable. */
-static void isolate_first_of_three(void)
-{
-	fault(create_hsm(first.cluster_id, "us-east-1a").hsm_id, true);
-	lose(&second);
-}
-
-static void reconnect_all(void)
-{
-	run_sql("DELETE FROM fault");
-	look();
-}
-
-START_TEST(with_a_quorum_a_new_hsm_gets_the_anchors_that_most_hsms_have)
-{
-	isolate_first_of_three();
-	succeed(add_anchor(p384_root));
-	reconnect_all();
-	lose(&first);
-	succeed(add_anchor(client_ca));
-	lose(NULL);
-	succeed(set_value(QUORUM_CLUSTER, 2));
-	expect_anchors(first.eni_ip, p384_root, NULL);
-	expect_anchors(create_hsm(first.cluster_id, "us-east-1a").eni_ip, client_ca, NULL);
-}
-END_TEST
-
-START_TEST(with_a_quorum_a_new_hsm_gets_the_admins_that_most_hsms_have)
-{
-	struct hsm_view fourth;
-
-	isolate_first_of_three();
-	succeed(create("eve", ROLE_ADMIN, NULL));
-	reconnect_all();
-	lose(&first);
-	succeed(create("gus", ROLE_ADMIN, NULL));
-	lose(NULL);
-	succeed(set_value(QUORUM_USER, 2));
-	fourth = create_hsm(first.cluster_id, "us-east-1a");
-	ck_assert(has_user(first.eni_ip, "eve") && !has_user(fourth.eni_ip, "eve"));
-	ck_assert(has_user(fourth.eni_ip, "gus"));
-}
-END_TEST
-
 /* One HSM has a key that the other HSM missed, and the other HSM has deleted the key's owner. */
 START_TEST(new_hsm_never_gets_a_key_without_its_owner)
 {
@@ -333,17 +208,6 @@ START_TEST(new_hsm_never_gets_a_key_without_its_owner)
 }
 END_TEST
 
-/* Makes each HSM miss a new user, so that a copy has to merge the HSMs. */
-static void require_merge(void)
-{
-	switch_to("admin", ROLE_ADMIN);
-	lose(&first);
-	succeed(create("finn", ROLE_CRYPTO_USER, NULL));
-	lose(&second);
-	succeed(create("gus", ROLE_CRYPTO_USER, NULL));
-	lose(NULL);
-}
-
 static uint64_t count_shares(const char *ip, const char *name)
 {
 	const struct partition partition = open_hsm(ip);
@@ -362,7 +226,6 @@ static uint64_t count_shares(const char *ip, const char *name)
 START_TEST(a_share_survives_a_new_password_but_does_not_pass_to_a_namesake)
 {
 	const bool is_replaced = _i == 1;
-	struct hsm_view third;
 
 	lose(&second);
 	switch_to("alice", ROLE_CRYPTO_USER);
@@ -378,9 +241,8 @@ START_TEST(a_share_survives_a_new_password_but_does_not_pass_to_a_namesake)
 		    connection, "bob", ROLE_CRYPTO_USER, &password, NULL, &err));
 	}
 	lose(NULL);
-	third = create_hsm(first.cluster_id, "us-east-1a");
-	expect_same_keys(third.eni_ip, second.eni_ip, 1);
-	ck_assert_uint_eq(count_shares(third.eni_ip, "bob"), !is_replaced);
+	create_hsm(first.cluster_id, "us-east-1a");
+	ck_assert_uint_eq(count_shares(second.eni_ip, "bob"), !is_replaced);
 }
 END_TEST
 
@@ -398,7 +260,7 @@ START_TEST(a_user_who_was_created_again_as_a_repair_gets_the_keys)
 	switch_to("admin", ROLE_ADMIN);
 	lose(&first);
 	succeed(create("dora", ROLE_CRYPTO_USER, NULL));
-	require_merge();
+	lose(NULL);
 	expect_same_keys(create_hsm(first.cluster_id, "us-east-1a").eni_ip, second.eni_ip, 1);
 }
 END_TEST
@@ -430,7 +292,7 @@ static uint64_t share_twice_without(const struct hsm_view *absent, bool misses_c
 
 START_TEST(a_miss_that_synchronization_repaired_does_not_restore_a_revoked_share)
 {
-	const struct hsm_view *late = _i % 2 ? &first : &second, *other = _i % 2 ? &second : &first;
+	const struct hsm_view *late = _i ? &first : &second, *other = _i ? &second : &first;
 	const uint64_t handle = share_twice_without(late, true);
 	struct hsm_view third;
 
@@ -439,8 +301,6 @@ START_TEST(a_miss_that_synchronization_repaired_does_not_restore_a_revoked_share
 	succeed(key_unshare(connection, KEY_HANDLE(handle), "bob", ROLE_CRYPTO_USER, NULL, &err));
 	lose(NULL);
 	relabel("attr.label=lent", "new");
-	if (_i >= 2)
-		require_merge();
 	third = create_hsm(first.cluster_id, "us-east-1a");
 	ck_assert_uint_eq(count_shares(third.eni_ip, "bob"), 0);
 	ck_assert_uint_eq(count_shares(third.eni_ip, "dora"), 1);
@@ -468,12 +328,10 @@ START_TEST(new_hsm_gets_a_key_from_the_hsm_that_missed_no_change_to_it)
 	share_with_bob("attr.label=lent");
 	lose(NULL);
 	relabel("attr.label=lent", "new");
-	require_merge();
 	expect_same_keys(create_hsm(first.cluster_id, "us-east-1a").eni_ip, other->eni_ip, 1);
 }
 END_TEST
 
-/* A merge would keep the higher quorum value. */
 START_TEST(new_hsm_is_a_whole_copy_of_an_hsm_that_missed_no_change)
 {
 	succeed(set_value(QUORUM_CLUSTER, 2));
@@ -507,6 +365,33 @@ START_TEST(new_hsm_enforces_mutual_tls_although_the_first_hsm_missed_the_change)
 }
 END_TEST
 
+START_TEST(new_hsm_lacks_an_anchor_that_only_one_hsm_deregistered)
+{
+	succeed(add_anchor(client_ca));
+	succeed(add_anchor(p384_root));
+	lose(_i ? &first : &second);
+	succeed(mtls_deregister(connection, 1, NULL, &err));
+	lose(NULL);
+	expect_anchors(create_hsm(first.cluster_id, "us-east-1a").eni_ip, p384_root, NULL);
+}
+END_TEST
+
+/* Each HSM misses a new user, so the new HSM is a copy of the first one. */
+START_TEST(new_hsm_never_combines_the_users_of_two_hsms)
+{
+	struct hsm_view third;
+
+	lose(&first);
+	succeed(create(_i ? "finn" : "gus", ROLE_CRYPTO_USER, NULL));
+	lose(&second);
+	succeed(create(_i ? "gus" : "finn", ROLE_CRYPTO_USER, NULL));
+	lose(NULL);
+	third = create_hsm(first.cluster_id, "us-east-1a");
+	ck_assert_int_eq(has_user(third.eni_ip, "gus"), _i);
+	ck_assert_int_eq(has_user(third.eni_ip, "finn"), !_i);
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("client-gather");
@@ -516,12 +401,6 @@ int main(void)
 	add_fixtures(tests, prepare, setup_all);
 	tcase_add_test(tests, new_hsm_gets_the_latest_version_of_each_key);
 	tcase_add_test(tests, new_hsm_gets_the_latest_version_of_each_user);
-	tcase_add_test(tests, admins_do_not_spread_from_an_hsm_without_the_quorum);
-	tcase_add_test(tests, admins_do_not_spread_from_an_hsm_that_got_a_quorum_later);
-	tcase_add_test(tests, new_hsm_gets_all_trust_anchors_except_deregistered_ones);
-	tcase_add_loop_test(tests, an_anchor_does_not_spread_from_an_hsm_without_the_quorum, 0, 2);
-	tcase_add_test(tests, with_a_quorum_a_new_hsm_gets_the_anchors_that_most_hsms_have);
-	tcase_add_test(tests, with_a_quorum_a_new_hsm_gets_the_admins_that_most_hsms_have);
 	tcase_add_loop_test(tests, new_hsm_never_gets_a_key_without_its_owner, 0, 2);
 	tcase_add_loop_test(
 	    tests, a_share_survives_a_new_password_but_does_not_pass_to_a_namesake, 0, 2);
@@ -529,10 +408,12 @@ int main(void)
 	    tests, new_hsm_gets_a_key_from_the_hsm_that_missed_no_change_to_it, 0, 2);
 	tcase_add_loop_test(tests, a_user_who_was_created_again_as_a_repair_gets_the_keys, 0, 2);
 	tcase_add_loop_test(
-	    tests, a_miss_that_synchronization_repaired_does_not_restore_a_revoked_share, 0, 4);
+	    tests, a_miss_that_synchronization_repaired_does_not_restore_a_revoked_share, 0, 2);
 	tcase_add_loop_test(tests, a_partly_repaired_key_is_still_outdated, 0, 2);
 	tcase_add_test(tests, new_hsm_is_a_whole_copy_of_an_hsm_that_missed_no_change);
 	tcase_add_test(tests, new_hsm_enforces_mutual_tls_although_the_first_hsm_missed_the_change);
+	tcase_add_loop_test(tests, new_hsm_lacks_an_anchor_that_only_one_hsm_deregistered, 0, 2);
+	tcase_add_loop_test(tests, new_hsm_never_combines_the_users_of_two_hsms, 0, 2);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

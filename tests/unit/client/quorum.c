@@ -61,10 +61,10 @@ START_TEST(tokens_are_removed_on_every_hsm)
 	switch_to("carol", ROLE_ADMIN);
 	/* That of admin went with the login. */
 	expect_no_token();
-	succeed(generate(QUORUM_QUORUM, "token"));
+	succeed(generate(QUORUM_USER, "token"));
 	succeed(quorum_delete_tokens(connection, false, &err));
 	expect_no_token();
-	succeed(generate(QUORUM_QUORUM, "token"));
+	succeed(generate(QUORUM_USER, "token"));
 	succeed(quorum_delete_tokens(connection, true, &err));
 	expect_no_token();
 }
@@ -137,10 +137,12 @@ START_TEST(an_hsm_that_was_away_has_no_token)
 	ck_assert_int_eq(only_token().cluster_coverage, COVERAGE_INCONSISTENT);
 	refuse_hinting(create("erin", ROLE_CRYPTO_USER, "token"), ERR_QUORUM_SIGNATURE, "",
 	    "joining or unreachable");
-	ck_assert_int_eq(view_of("erin").role, ROLE_NONE);
+	/* The HSM that has the token keeps the user. */
+	ck_assert_int_eq(view_of("erin").cluster_coverage, COVERAGE_INCONSISTENT);
 	succeed(quorum_delete_tokens(connection, false, &err));
 	generate_approved("token");
 	succeed(create("erin", ROLE_CRYPTO_USER, "token"));
+	ck_assert_int_eq(view_of("erin").cluster_coverage, COVERAGE_FULL);
 	bytes_done(&records);
 }
 END_TEST

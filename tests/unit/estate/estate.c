@@ -1,4 +1,5 @@
 /* The estate: what the control plane allows, and the life of clusters and HSMs. */
+#include "base/text.h"
 #include "estate-fixture.h"
 
 /* Words of the API */
@@ -83,6 +84,7 @@ END_TEST
 START_TEST(type_must_be_supported)
 {
 	struct create_cluster_request request = request_of("hsm9.large", "FIPS");
+	struct cluster_view view;
 
 	refuse_creation(&request, ERR_API_INVALID_REQUEST, "Provided HsmType is not supported.");
 	request.hsm_type = "medium";
@@ -90,9 +92,13 @@ START_TEST(type_must_be_supported)
 	    "1 validation error detected: Value 'medium' at 'hsmType' failed to satisfy "
 	    "constraint: Member must satisfy regular expression pattern: "
 	    "((p|)hsm[0-9][a-z.]*\\.[a-zA-Z]+)");
-	succeed(estate_set(estate, "allow-hsm1", "false", &err));
 	request = request_of("hsm1.medium", "FIPS");
-	refuse_creation(&request, ERR_API_INVALID_REQUEST, "Provided HsmType is not supported.");
+	refuse_hinting(estate_create_cluster(estate, &request, &view, &err), ERR_API_INVALID_REQUEST,
+	    "Provided HsmType is not supported.", "localhsm up");
+	/* AWS still created that type on 31 March 2025. */
+	succeed(estate_clock_set(estate, INT64_C(1743465599) * SECOND, &err));
+	succeed(estate_create_cluster(estate, &request, &view, &err));
+	cluster_view_done(&view);
 }
 END_TEST
 
@@ -149,7 +155,7 @@ START_TEST(first_hsm_brings_the_csr)
 	ck_assert_int_eq(hsm.state, HSM_CREATE_IN_PROGRESS);
 	ck_assert_str_eq(hsm.availability_zone, "us-east-1b");
 	ck_assert_str_eq(hsm.subnet_id, SUBNET_B);
-	ck_assert_str_eq(hsm.eni_ip, "10.0.2.4");
+	ck_assert(starts_with(hsm.eni_ip, "10.0.2."));
 	ck_assert_int_eq(strncmp(hsm.eni_id, "eni-0", 5), 0);
 	ck_assert_uint_eq(strlen(hsm.eni_id), 21);
 	view = describe(id);
@@ -309,7 +315,7 @@ START_TEST(hsm_that_joins_has_what_a_member_holds)
 
 	add_user(first.eni_ip, "alice");
 	second = create_hsm(first.cluster_id, "us-east-1a");
-	ck_assert_str_eq(second.eni_ip, "10.0.1.5");
+	ck_assert_str_ne(second.eni_ip, first.eni_ip);
 	ck_assert(has_user(second.eni_ip, "alice"));
 	ck_assert_uint_eq(list_backups(first.cluster_id, newest), 2);
 	add_user(first.eni_ip, "bob");
@@ -374,8 +380,7 @@ START_TEST(hsms_of_a_dual_stack_have_an_address_of_each_kind)
 	ck_assert_str_eq(hsm.eni_ip_v6, "");
 	request.network_type = "DUALSTACK";
 	create_cluster(&request, id);
-	hsm = create_hsm(id, "us-east-1b");
-	ck_assert_str_eq(hsm.eni_ip, "10.0.2.5");
+	succeed(estate_create_hsm(estate, id, "us-east-1b", "10.0.2.5", &hsm, &err));
 	ck_assert_str_eq(hsm.eni_ip_v6, "2600:1f00:0:2::5");
 	view = describe(id);
 	ck_assert(view.dual_stack);
@@ -527,6 +532,44 @@ START_TEST(missing_estate_is_refused)
 }
 END_TEST
 
+START_TEST(hardware_certificates_do_not_initialize_a_cluster)
+{
+	const struct create_cluster_request request = request_of("hsm2m.medium", "FIPS");
+	char id[RESOURCE_ID_MAX + 1], message[301];
+	enum cluster_state state;
+	struct cluster_view view;
+
+	create_cluster(&request, id);
+	create_hsm(id, "us-east-1a");
+	view = describe(id);
+	refuse(estate_initialize_cluster(estate, id, view.hsm_certificate,
+		   view.aws_hardware_certificate, &state, message, &err),
+	    ERR_API_INVALID_REQUEST, "hardware certificate");
+	refuse(estate_initialize_cluster(estate, id, view.hsm_certificate,
+		   view.manufacturer_hardware_certificate, &state, message, &err),
+	    ERR_API_INVALID_REQUEST, "");
+	cluster_view_done(&view);
+}
+END_TEST
+
+START_TEST(only_a_setup_command_deletes_a_cluster_that_is_being_created)
+{
+	const struct create_cluster_request request = request_of("hsm2m.medium", "FIPS");
+	char id[RESOURCE_ID_MAX + 1];
+	struct cluster_view view;
+
+	succeed(estate_set(estate, "lag", "short", &err));
+	create_cluster(&request, id);
+	refuse_hinting(estate_delete_cluster(estate, id, &view, &err), ERR_API_INVALID_REQUEST,
+	    "CREATE_IN_PROGRESS", "localhsm down");
+	succeed(estate_bundle_begin(estate, &err));
+	estate_skip_lag(estate);
+	succeed(estate_bundle_end(estate, estate_delete_cluster(estate, id, &view, &err), &err));
+	cluster_view_done(&view);
+	ck_assert_int_eq(state_of(id), CLUSTER_DELETED);
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("estate");
@@ -557,6 +600,8 @@ int main(void)
 	tcase_add_test(tests, estate_is_the_same_when_opened_again);
 	tcase_add_test(tests, the_clock_is_set_and_goes_on);
 	tcase_add_test(tests, missing_estate_is_refused);
+	tcase_add_test(tests, hardware_certificates_do_not_initialize_a_cluster);
+	tcase_add_test(tests, only_a_setup_command_deletes_a_cluster_that_is_being_created);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

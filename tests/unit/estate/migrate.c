@@ -213,37 +213,11 @@ START_TEST(the_outcome_is_told_beforehand)
 	ck_assert_ptr_nonnull(strstr(foreseen(), "would be rolled back because Client SDK 3"));
 	machine.now += SECOND;
 	ck_assert_str_eq(foreseen(), "");
+	succeed(topology_record_use(estate_store(estate), first.cluster_id, CLIENT_ANY_SDK, &err));
 	succeed(change_type("hsm2m.medium"));
 	ck_assert_ptr_nonnull(strstr(foreseen(), "MODIFY_IN_PROGRESS"));
 	machine.now += 2 * HOUR;
 	ck_assert_ptr_nonnull(strstr(foreseen(), "hsm2m.medium already"));
-}
-END_TEST
-
-START_TEST(an_admin_on_half_of_the_guarded_hsms_prevents_it)
-{
-	const struct user_row eve = {.name = "eve", .role = ROLE_ADMIN};
-	const struct user_row evelyn = {.name = "evelyn", .role = ROLE_ADMIN};
-	struct store *store = estate_store(estate);
-	struct partition partition;
-	struct hsm_row hsm;
-	bool found;
-
-	add_user(second.eni_ip, "bob");
-	ck_assert_str_eq(foreseen(), "");
-	succeed(store_begin(store, STORE_FLUSH, &err));
-	succeed(store_hsm_by_ip(store, second.eni_ip, &hsm, &found, &err));
-	succeed(partition_open(store, hsm.partition, &partition, &err));
-	partition.row.quorum[QUORUM_USER] = 2;
-	succeed(store_partition_update(store, &partition.row, &err));
-	succeed(store_user_add(store, hsm.partition, &evelyn, &err));
-	succeed(store_user_add(store, hsm.partition, &eve, &err));
-	succeed(store_commit(store, &err));
-	/* The second HSM is copied whole, until it misses a change too. */
-	ck_assert_str_eq(foreseen(), "");
-	add_user(first.eni_ip, "carol");
-	ck_assert_ptr_nonnull(strstr(foreseen(), "users: evelyn, eve."));
-	refuse(change_type("hsm2m.medium"), ERR_API_INVALID_REQUEST, "users: evelyn, eve.");
 }
 END_TEST
 
@@ -317,61 +291,6 @@ START_TEST(a_rollback_brings_nothing_back_that_came_since)
 }
 END_TEST
 
-static void set_user_quorum(const char *ip, unsigned value)
-{
-	struct store *store = estate_store(estate);
-	struct partition partition;
-	struct hsm_row hsm;
-	bool found;
-
-	succeed(store_begin(store, STORE_FLUSH, &err));
-	succeed(store_hsm_by_ip(store, ip, &hsm, &found, &err));
-	succeed(partition_open(store, hsm.partition, &partition, &err));
-	partition.row.quorum[QUORUM_USER] = value;
-	succeed(store_partition_update(store, &partition.row, &err));
-	succeed(store_commit(store, &err));
-}
-
-/* Each HSM lacks what the other one has. */
-START_TEST(whom_one_hsm_lacks_is_there_after_both_ways)
-{
-	add_user(first.eni_ip, "bob");
-	add_user(second.eni_ip, "carol");
-	succeed(change_type("hsm2m.medium"));
-	machine.now += HOUR;
-	ck_assert_str_eq(types(), "hsm2m.medium hsm2m.medium");
-	ck_assert(has_user(first.eni_ip, "carol") && has_user(second.eni_ip, "carol"));
-	ck_assert(has_user(first.eni_ip, "bob") && has_user(second.eni_ip, "bob"));
-	succeed(change_type("hsm1.medium"));
-	machine.now += HOUR;
-	ck_assert_str_eq(types(), "hsm1.medium hsm1.medium");
-	ck_assert(has_user(first.eni_ip, "carol") && has_user(second.eni_ip, "carol"));
-	ck_assert(has_user(first.eni_ip, "bob") && has_user(second.eni_ip, "bob"));
-}
-END_TEST
-
-START_TEST(whom_it_would_lose_is_named_before_it_begins)
-{
-	struct store *store = estate_store(estate);
-	struct user_row officer = {.name = "officer", .role = ROLE_ADMIN};
-	struct hsm_row hsm;
-	bool found;
-
-	set_user_quorum(second.eni_ip, 2);
-	succeed(store_begin(store, STORE_FLUSH, &err));
-	succeed(store_hsm_by_ip(store, first.eni_ip, &hsm, &found, &err));
-	succeed(store_user_add(store, hsm.partition, &officer, &err));
-	succeed(store_commit(store, &err));
-	refuse(change_type("hsm2m.medium"), ERR_API_INVALID_REQUEST, "to these users: officer.");
-	ck_assert_int_eq(state_of(first.cluster_id), CLUSTER_ACTIVE);
-	ck_assert(!is_limited(first.eni_ip));
-	set_user_quorum(second.eni_ip, 1);
-	succeed(change_type("hsm2m.medium"));
-	machine.now += HOUR;
-	ck_assert(has_user(second.eni_ip, "officer"));
-}
-END_TEST
-
 START_TEST(a_cluster_that_was_never_migrated_stays)
 {
 	const struct create_cluster_request request = request_of("hsm2m.medium", "FIPS");
@@ -391,6 +310,46 @@ START_TEST(a_cluster_that_was_never_migrated_stays)
 }
 END_TEST
 
+START_TEST(each_hsm_keeps_its_own_users)
+{
+	add_user(first.eni_ip, "bob");
+	add_user(second.eni_ip, "carol");
+	succeed(change_type("hsm2m.medium"));
+	machine.now += HOUR;
+	ck_assert_str_eq(types(), "hsm2m.medium hsm2m.medium");
+	ck_assert(has_user(first.eni_ip, "bob") && !has_user(first.eni_ip, "carol"));
+	ck_assert(has_user(second.eni_ip, "carol") && !has_user(second.eni_ip, "bob"));
+}
+END_TEST
+
+/* Every other run uses a clone, which no client has ever used. */
+START_TEST(a_cluster_does_not_migrate_while_it_has_been_idle_for_7_to_14_days)
+{
+	static const struct {
+		int days;
+		bool migrates;
+	} steps[] = {{0, true}, {6, true}, {8, false}, {13, false}, {15, true}};
+	const size_t step = (size_t)_i / 2;
+	struct create_cluster_request request = request_of("hsm1.medium", NULL);
+	char id[RESOURCE_ID_MAX + 1], backup[RESOURCE_ID_MAX + 1];
+	struct cluster_view view;
+
+	succeed(estate_set(estate, "lag", "none", &err));
+	if (_i % 2) {
+		list_backups(first.cluster_id, backup);
+		request.source_backup_id = backup;
+		create_cluster(&request, id);
+		first = create_hsm(id, "us-east-1a");
+	}
+	machine.now += steps[step].days * 24 * HOUR;
+	succeed(change_type("hsm2m.medium"));
+	view = describe(first.cluster_id);
+	ck_assert_int_eq(view.type == HSM_TYPE_HSM2M_MEDIUM, steps[step].migrates);
+	ck_assert_int_eq(!strstr(view.state_message, "Connect a client"), steps[step].migrates);
+	cluster_view_done(&view);
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("estate-migrate");
@@ -406,13 +365,12 @@ int main(void)
 	tcase_add_test(tests, it_is_rolled_back_half_way);
 	tcase_add_test(tests, an_hsm_that_nobody_reaches_has_it_rolled_back);
 	tcase_add_test(tests, the_outcome_is_told_beforehand);
-	tcase_add_test(tests, an_admin_on_half_of_the_guarded_hsms_prevents_it);
 	tcase_add_test(tests, a_clock_that_is_set_back_gives_no_more_time);
 	tcase_add_test(tests, only_whole_clusters_are_rolled_back);
 	tcase_add_test(tests, a_rollback_brings_nothing_back_that_came_since);
-	tcase_add_test(tests, whom_one_hsm_lacks_is_there_after_both_ways);
-	tcase_add_test(tests, whom_it_would_lose_is_named_before_it_begins);
 	tcase_add_test(tests, a_cluster_that_was_never_migrated_stays);
+	tcase_add_test(tests, each_hsm_keeps_its_own_users);
+	tcase_add_loop_test(tests, a_cluster_does_not_migrate_while_it_has_been_idle_for_7_to_14_days, 0, 10);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

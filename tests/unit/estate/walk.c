@@ -120,7 +120,7 @@ static void make_cluster(void)
 		ids[i] = subnets[i].subnet_id;
 	request.subnet_ids = ids;
 	request.n_subnet_ids = 1 + below(3);
-	if (done(estate_create_cluster(estate, &request, &view, &err)))
+	if (done(request_cluster(&request, &view)))
 		cluster_view_done(&view);
 	free(subnets);
 }

@@ -508,20 +508,39 @@ START_TEST(a_wrap_that_finds_no_memory_leaves_nothing)
 }
 END_TEST
 
+static int unwrap_cbc(const unsigned char iv[16], size_t length)
+{
+	static const char data[] = "0123456789abcdef01234567";
+	const struct wrap_parameters parameters = {.mechanism = WRAP_AES_CBC, .iv = iv};
+	struct secret material = SECRET_INIT;
+	const int rc = partition_unwrap(&hsm, &alice, &parameters, AES_KEY, KEY_AES,
+	    KEY_CLASS_SECRET, data, length, NULL, &material, NULL, &err);
+
+	secret_done(&material);
+	return rc;
+}
+
 START_TEST(aes_cbc_only_unwraps_and_only_whole_blocks)
 {
-	struct wrapped_key wrapped = WRAPPED_KEY_INIT;
-	struct secret material;
+	static const unsigned char iv[16] = {[15] = 1};
 
 	make_secret(&alice, KEY_AES, 32, AES_KEY, does_both);
 	make_secret(&alice, KEY_AES, 16, PAYLOAD, NULL);
 	refuse(try_wrap(&alice, WRAP_AES_CBC, PAYLOAD, AES_KEY), ERR_CRYPTO);
-	bytes_append_text(&wrapped.data, "0123456789abcdef");
-	succeed(unwrap(&alice, WRAP_AES_CBC, AES_KEY, KEY_AES, KEY_CLASS_SECRET, &wrapped, &material));
-	secret_done(&material);
-	bytes_append_text(&wrapped.data, "01234567");
-	refuse(unwrap(&alice, WRAP_AES_CBC, AES_KEY, KEY_AES, KEY_CLASS_SECRET, &wrapped, &material), ERR_UNWRAP_FAILED);
-	wrapped_key_done(&wrapped);
+	succeed(unwrap_cbc(iv, 16));
+	refuse(unwrap_cbc(iv, 24), ERR_UNWRAP_FAILED);
+}
+END_TEST
+
+START_TEST(only_hsm1_unwraps_with_aes_cbc_and_a_zero_iv)
+{
+	static const unsigned char zeros[16];
+
+	make_secret(&alice, KEY_AES, 32, AES_KEY, does_both);
+	refuse(unwrap_cbc(zeros, 16), ERR_UNWRAP_FAILED);
+	other_hsm(HSM_TYPE_HSM1_MEDIUM, CLUSTER_MODE_FIPS);
+	make_secret(&alice, KEY_AES, 32, AES_KEY, does_both);
+	succeed(unwrap_cbc(zeros, 16));
 }
 END_TEST
 
@@ -546,6 +565,7 @@ int main(void)
 	tcase_add_test(tcase, the_order_of_checks);
 	tcase_add_test(tcase, no_walk_gets_at_what_must_not_leave);
 	tcase_add_test(tcase, aes_cbc_only_unwraps_and_only_whole_blocks);
+	tcase_add_test(tcase, only_hsm1_unwraps_with_aes_cbc_and_a_zero_iv);
 	suite_add_tcase(suite, tcase);
 	return unit_run(suite);
 }
