@@ -69,7 +69,8 @@ const struct command command_key_share = {
     .description =
 	"Shares a key with another crypto user. That user can then use the key for the operations "
 	"that its attributes allow, including unwrapping. The user can't delete, export, wrap, "
-	"share, unshare, or change the key. Only the owner can share a key, with up to 7 users.\n\n"
+	"share, unshare, or change the key, or derive keys from it. Only the owner can share a "
+	"key, with up to 7 users.\n\n"
 	"You can share secret keys and private keys if they are token keys. Public keys don't "
 	"need to be shared, because every crypto user can see them. You can't share a key with an "
 	"admin, because admins can't use keys. To see who a key is shared with, run 'key list "

@@ -72,7 +72,8 @@ const struct command command_quorum_token_sign_set_quorum_value = {
 	"register' can approve operations.\n\n"
 	"Raise the values of both the 'user' and 'quorum' services. If the 'quorum' value is 1, a "
 	"single admin can lower the other values. If the 'user' value is 1, a single admin can "
-	"create more admins to act as approvers.\n\n" APPROVAL_TEXT(
+	"create more admins to act as approvers. Unless the 'quorum' value is 1, the 'user' value "
+	"can't exceed it.\n\n" APPROVAL_TEXT(
 	    "quorum") " Lowering a quorum value also requires approval.\n\n"
 		"Always keep more registered admins than the quorum value. If too few approvers "
 		"remain, you can't lower the value.\n\n"
