@@ -20,11 +20,15 @@ import postgres
 import released
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-SOURCE = f"""localhsm apply "$ROOT/share/migration.example.json"
+SOURCE = f"""localhsm set lag none
+localhsm apply "$ROOT/share/migration.example.json"
 localhsm cloudhsmv2 describe-clusters --query 'Clusters[0].ClusterId' --output text >source
 printf '%s\\n' 'admin admin:{lab.PASSWORD}' 'crypto-user alice:{lab.PASSWORD}' >people
+openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=Test -keyout ca.key -out ca.crt
 """
 MIGRATE = "bash move/migrate.sh --rehearsal --credentials people"
+WITH_CA = f"{MIGRATE} --ca-cert ca.crt --ca-key ca.key"
+UNRELATED = "--to cluster --mode NON_FIPS --leave-key root"
 KEYS = "cloudhsm-cli key list --verbose --cluster-id $(cat source)"
 HSMS = "localhsm cloudhsmv2 describe-clusters --query 'sort(Clusters[].Hsms[].State)'"
 LABELS = """for id in $(localhsm cloudhsmv2 describe-clusters --query 'Clusters[].ClusterId' --output text); do
@@ -32,26 +36,26 @@ LABELS = """for id in $(localhsm cloudhsmv2 describe-clusters --query 'Clusters[
 done | sort"""
 
 
-def killed_migration(options, last_command):
+def killed_migration(options, last_command, migrate=MIGRATE):
     """Returns a scenario whose runbook is killed after 'last_command'. Its commands finish the migration."""
     plan = f"localhsm plan --source-cluster-id $(cat source) {options} --runbook move | jq .error_code"
     script = f"""{SOURCE}{plan}
         mkdir ../shims
         for name in aws cloudhsm-cli; do install "$ROOT/tests/features/migration/runbook-shim.sh" ../shims/$name; done
         export CALLS=$PWD/../calls KILL_AFTER=1 KILL_PATTERN='{last_command}'
-        localhsm run -- sh -c 'export RUNBOOK=$$ PATH=$PWD/../shims:$PATH; exec {MIGRATE}' || status=$?
+        localhsm run -- sh -c 'export RUNBOOK=$$ PATH=$PWD/../shims:$PATH; exec {migrate}' || status=$?
         [ "$status" = 137 ]
         find move -type p -delete # The tests can't copy the lock's named pipe."""
-    finish = (f"localhsm run -- {MIGRATE} >&2 && "
+    finish = (f"localhsm run -- {migrate} >&2 && "
               "cut -d, -f3-6 move/result-rehearsal.csv | grep -v localhsm-migrate | sort")
     return script, [KEYS, plan, finish, LABELS, HSMS, "localhsm kms list-keys --query 'length(Keys)'"]
 
 
 SCENARIOS = {
     "killed_clone": killed_migration("--to cluster", "create-hsm"),
-    "killed_create": killed_migration("--to cluster --mode NON_FIPS", "initialize-cluster"),
-    "killed_kms": killed_migration("--to kms", "create-key"),
-    "killed_unwrap": killed_migration("--to cluster --mode NON_FIPS", "key unwrap .*--label"),
+    "killed_create": killed_migration(UNRELATED, "initialize-cluster", WITH_CA),
+    "killed_kms": killed_migration("--to kms --leave-key root", "create-key"),
+    "killed_unwrap": killed_migration(UNRELATED, "key unwrap .*--label", WITH_CA),
     "pending_hsm": (SOURCE + """localhsm set lag short
                     localhsm cloudhsmv2 create-hsm --cluster-id $(cat source) --availability-zone us-east-1a""",
                     [f"localhsm clock advance --by 2m >&2 && {HSMS}", KEYS]),
