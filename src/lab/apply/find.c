@@ -203,8 +203,11 @@ static int check_quorum_order(
 	const unsigned guard =
 	    declared[QUORUM_QUORUM] ? declared[QUORUM_QUORUM] : there[QUORUM_QUORUM];
 
-	if (guard <= QUORUM_OFF || user <= guard ||
-	    (user == there[QUORUM_USER] && guard == there[QUORUM_QUORUM]))
+	if (guard <= QUORUM_OFF || user <= guard)
+		return 0;
+	/* A new clone may come from an older backup, so its declared values may have to be set. */
+	if (cluster->is_there ? user == there[QUORUM_USER] && guard == there[QUORUM_QUORUM]
+			      : !declared[QUORUM_USER] && !declared[QUORUM_QUORUM])
 		return 0;
 	return place_refuse(&place, err,
 	    "the quorum value for the 'user' service would be %u, but it can't exceed the value "

@@ -59,25 +59,35 @@ static bool looks_like_base64(const char *text)
 	return is_base64;
 }
 
+static int check_file_text(const struct place *place, const struct decoded *text, struct error *err)
+{
+	bool is_hexadecimal;
+
+	if (text->len < DIGITS_MIN || strlen(text->start) != text->len)
+		return 0;
+	is_hexadecimal = looks_hexadecimal(text->start);
+	if (!is_hexadecimal && !looks_like_base64(text->start))
+		return 0;
+	return place_refuse_member(place, sources[FROM_FILE], err,
+	    "the file must contain the key's raw bytes, but it appears to contain %s text. If the "
+	    "text encodes the key, convert the file with '%s'.%s If the text itself is the secret, "
+	    "run 'base64 -w0' on the file, and put the output in the 'material' field instead",
+	    is_hexadecimal ? "hexadecimal" : "base64", is_hexadecimal ? "xxd -r -p" : "base64 -di",
+	    text->copy.len > 0 ? " That command can't read UTF-16, so first save the file as UTF-8."
+			       : "");
+}
+
 /* Rejects a file that appears to encode the key, because its raw bytes would be a different key. */
 static int check_file_contents(
     const struct place *place, const struct secret *contents, struct error *err)
 {
-	const size_t bom_len = utf8_bom_length(contents->data, contents->len);
-	const char *text = secret_text(contents) + bom_len;
-	const size_t len = contents->len - bom_len;
-	bool is_hexadecimal;
+	struct decoded text;
+	const int rc = decoded_open(&text, secret_text(contents), contents->len) == 0
+			   ? check_file_text(place, &text, err)
+			   : error_raise(err, ERR_MEMORY);
 
-	if (len < DIGITS_MIN || strlen(text) != len)
-		return 0;
-	is_hexadecimal = looks_hexadecimal(text);
-	if (!is_hexadecimal && !looks_like_base64(text))
-		return 0;
-	return place_refuse_member(place, sources[FROM_FILE], err,
-	    "the file must contain the key's raw bytes, but it appears to contain %s text. If the "
-	    "text encodes the key, convert the file with '%s'. If the text itself is the secret, "
-	    "run 'base64 -w0' on the file, and put the output in the 'material' field instead",
-	    is_hexadecimal ? "hexadecimal" : "base64", is_hexadecimal ? "xxd -r -p" : "base64 -di");
+	decoded_done(&text);
+	return rc;
 }
 
 static int decode(const struct place *place, const char *member, const char *text,

@@ -192,12 +192,14 @@ class KnownKeyTest(ApplyTest):
                 refusal = self.run_apply([key(name, {"material-file": name})])
                 self.assertEqual(refusal.status, 1, str(refusal))
                 convert, keep = re.findall("(?:with|run) '([^']*)'", refusal.data)
-                if shutil.which(convert.split()[0]):
+                if shutil.which(convert.split()[0]):  # The tests don't depend on xxd.
                     self.estate.shell(f"{convert} {name} >raw")
                     self.assertEqual(self.estate.read("raw"), AES_KEY)
                 kept = self.estate.shell(f"{keep} {name}").stdout
                 self.assertEqual(base64.b64decode(kept), text.encode())
                 self.apply(key(name, {"material": kept}))
+        self.estate.write("wide", AES_KEY.hex().encode("utf-16"))
+        self.assert_rejected(key("wide", {"material-file": "wide"}), "first save the file as UTF-8")
         self.estate.write("phrase", "a secret, as text!")
         self.apply(key("phrase", {"material-file": "phrase"}))
         self.apply(key("zeros", {"material": encode(bytes(24))}))
