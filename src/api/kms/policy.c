@@ -56,15 +56,11 @@ static int check_lockout(
 		return 0;
 	error_raise_known(err, ERR_KMS_POLICY, "%s",
 	    "The new key policy will not allow you to update the key policy in the future.");
-	if (is_changeable) {
-		(void)leniency_blame(LENIENCY_KEY_POLICY, err);
-		error_add_hint(err, " To simulate your own account and role, use 'localhsm set "
-				    "account-id' and 'localhsm set caller'.");
-	} else {
-		error_advise(err,
-		    "The policy lets no user or role call kms:PutKeyPolicy. Allow that "
-		    "action, or set BypassPolicyLockoutSafetyCheck.");
-	}
+	if (is_changeable)
+		return leniency_blame(LENIENCY_KEY_POLICY, err);
+	error_advise(err,
+	    "The policy lets no user or role call kms:PutKeyPolicy. Allow that action, "
+	    "or set BypassPolicyLockoutSafetyCheck.");
 	return ERR_KMS_POLICY;
 }
 
