@@ -119,6 +119,7 @@ TRIGGERS = {
                             "session alice crypto-user; token key-management --filter attr.label=q; "
                             "say quorum token-sign list; end_session"),
     "TOKEN_SERVICE_NAMES": ("quorum", "session admin admin; token user; end_session",
+                            "admin quorum token-sign set-quorum-value --service quorum --value 2; "
                             "session admin admin; token quorum; end_session"),
     "DEREGISTER_VALUE": ("keys", 'admin user change-password --username bob --role crypto-user --password "$P"',
                          'admin user change-password --username bob --role crypto-user --password "$P" '
@@ -326,7 +327,9 @@ OTHER_ANSWERS = {
     "HALF_CREDENTIALS": (SUCCEEDS,),
     "TOKEN_LIST_NUMBERS": (r'"approvals-required": \d',),
     "MINIMUM_TOKEN_COUNT": ('"minimum-token-count": 0',),
-    "TOKEN_SERVICE_NAMES": ('(?s)^quorum$.*"error_code": 0', "session admin admin; token quorum; jq -r .service token; "
+    "TOKEN_SERVICE_NAMES": ('(?s)^quorum$.*"error_code": 0',
+                            "admin quorum token-sign set-quorum-value --service quorum --value 2; "
+                            "session admin admin; token quorum; jq -r .service token; "
                             "approve token admin officer1; say quorum token-sign set-quorum-value --service quorum "
                             "--value 2 --approval token; end_session"),
     "DEREGISTER_VALUE": ("(?s)^status 2$.*a value is required",),

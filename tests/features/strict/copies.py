@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Tests how backups, new HSMs, and in-place migrations treat a cluster whose HSMs have different contents.
 
-In strict mode, they copy a single HSM. Otherwise, they merge the contents of all the HSMs.
+In strict mode, they copy the most outdated HSM. Otherwise, they prefer an HSM that has missed no change.
 """
 
 import contextlib
@@ -13,7 +13,7 @@ import lab
 from lab import ADMIN, ALICE, PASSWORD, LabTest
 from leniency_list import LENIENCIES
 
-MERGE, MERGE_FOR_HSM = LENIENCIES["MERGED_BACKUP"], LENIENCIES["MERGED_HSMS"]
+BEST_HSM = LENIENCIES["MERGED_BACKUP"]
 CAROL = {"CLOUDHSM_ROLE": "crypto-user", "CLOUDHSM_PIN": f"carol:{PASSWORD}"}
 BACKUP, RESTORE = ["CN_BACKUP_BEGIN", "CN_BACKUP_END"], ["CN_RESTORE_BEGIN", "CN_RESTORE_END"]
 
@@ -245,8 +245,8 @@ class Strict(CopyTest):
                 self.assertIn("wrap-with-trusted=false", json.dumps(self.report()["migration"]))
 
     def test_restore_warns_if_strict_mode_changed_since_the_backup(self):
-        for made, restored, coverage, warning in (("on", "off", None, "backup was created in strict mode"),
-                                                  ("off", "on", "full", "because strict mode was off")):
+        for made, restored, coverage, warning in (("on", "off", None, "is missing the user carol"),
+                                                  ("off", "on", "full", "while strict mode was off")):
             with self.subTest(made):
                 self.begin(made)
                 self.make_carol(1)
@@ -310,20 +310,20 @@ class Strict(CopyTest):
 
 
 class Lenient(CopyTest):
-    def assertNamed(self, commands, merge=MERGE):
+    def assertNamed(self, commands):
         self.assertEqual(self.report()["leniencies"],
-                         [{"leniency": merge.what, "on-aws": merge.aws, "commands": commands}])
-        self.assertIn(f"{merge.what} {merge.aws}", self.estate.log())
+                         [{"leniency": BEST_HSM.what, "on-aws": BEST_HSM.aws, "commands": commands}])
+        self.assertIn(f"{BEST_HSM.what} {BEST_HSM.aws}", self.estate.log())
 
-    def test_migration_merges_hsms_and_reports_the_merge(self):
+    def test_migration_keeps_each_hsms_contents_and_reports_the_leniency(self):
         self.begin("off")
         self.make_carol(0)
         self.modify()
-        self.assertEqual(self.coverage("carol"), "full")
+        self.assertEqual(self.coverage("carol"), "inconsistent")
         self.assertNamed(1)
         self.assertNotIn("lost", self.report()["migration"])
 
-    def test_merge_is_reported_for_a_periodic_backup_and_its_clone(self):
+    def test_leniency_is_reported_for_a_periodic_backup_and_its_clone(self):
         self.begin("off")
         self.make_carol(1)
         self.advance("1d")
@@ -331,14 +331,14 @@ class Lenient(CopyTest):
         self.assertEqual(self.coverage("carol", self.clone()), "full")
         self.assertNamed(2)
 
-    def test_merge_is_reported_without_a_journal_entry(self):
+    def test_leniency_is_reported_without_a_journal_entry(self):
         self.begin("off")
         self.make_carol(1)
         self.join()
         self.estate.sql("DELETE FROM journal")
-        self.assertNamed(0, MERGE_FOR_HSM)
+        self.assertNamed(0)
 
-    def test_no_merge_is_reported_for_consistent_hsms(self):
+    def test_no_leniency_is_reported_for_consistent_hsms(self):
         for strict in ("off", "on"):
             with self.subTest(strict):
                 self.begin(strict)
@@ -348,10 +348,9 @@ class Lenient(CopyTest):
                 self.clone()
                 report = self.report()
                 self.assertEqual((report["leniencies"], report["migration"].get("lost")), ([], None))
-                for merge in MERGE, MERGE_FOR_HSM:
-                    self.assertNotIn(merge.what, self.estate.log())
+                self.assertNotIn(BEST_HSM.what, self.estate.log())
 
-    def test_no_merge_is_reported_after_repairs_or_per_hsm_changes(self):
+    def test_no_leniency_is_reported_after_repairs_or_per_hsm_changes(self):
         self.begin("off", "sdk3")
         with self.missed_by(0):
             self.estate.make_users("carol")
