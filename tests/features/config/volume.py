@@ -89,8 +89,8 @@ class VolumeTest(LabTest):
         # Without a write-ahead log, the database is opened through a URI.
         with contextlib.closing(sqlite3.connect(f"{self.root}/engine/volume/estate/estate.db")) as database:
             database.execute("PRAGMA wal_checkpoint")
-        self.container(OWNER, "hsm", "test ! -e hsm/estate/estate.db-wal; localhsm status", mode="ro",
-                       LOCALHSM_HOME=f"/{self.root}/hsm/estate")
+        self.container(OWNER, "hsm", "test ! -e hsm/estate/estate.db-wal; localhsm status; localhsm kms list-keys",
+                       mode="ro", LOCALHSM_HOME=f"/{self.root}/hsm/estate")
 
     def repair(self, user, cause, **more):
         """Returns the command that 'localhsm doctor' suggests when the user can't access the estate."""
