@@ -192,8 +192,15 @@ static unsigned count_approvers(const struct compare *compare)
 }
 
 /* There must be enough who can approve, and nothing to come that would then take approvals. */
-static const char *refuse_value(const struct compare *compare, unsigned value, bool is_raised)
+static const char *refuse_value(
+    const struct compare *compare, enum quorum_service service, bool is_raised)
 {
+	const unsigned *source = compare->sides[SIDE_SOURCE].cluster.quorum;
+	const unsigned value = source[service];
+
+	if (service != QUORUM_CLUSTER && source[QUORUM_QUORUM] >= QUORUM_MIN &&
+	    source[QUORUM_USER] > source[QUORUM_QUORUM])
+		return "The source's quorum value for the 'user' service exceeds its value for the 'quorum' service, which the destination would reject. First raise the source's value for the 'quorum' service";
 	if (is_raised && compare->has_more)
 		return "Raise quorum values last, because a quorum depends on the admins and can make further changes require approval. First fix the differences between the clusters' users";
 	if (value < QUORUM_MIN ||
@@ -207,7 +214,7 @@ static void compare_quorum_value(
 {
 	unsigned a = compare->sides[SIDE_SOURCE].cluster.quorum[service];
 	unsigned b = compare->sides[SIDE_DESTINATION].cluster.quorum[service];
-	const char *reason = refuse_value(compare, a, is_raised);
+	const char *reason = refuse_value(compare, service, is_raised);
 	char texts[SIDES][12];
 	const struct difference difference = {
 	    .kind = DIFFERENCE_QUORUM_VALUE,

@@ -442,6 +442,18 @@ START_TEST(quorum_values_are_raised_last_and_quorum_behind_all)
 }
 END_TEST
 
+/* An estate or a twin can have such values, although no command can set them. */
+START_TEST(a_user_value_above_the_quorum_value_is_not_copied)
+{
+	put_quorum_value(&second, QUORUM_USER, 3);
+	put_quorum_value(&second, QUORUM_QUORUM, 2);
+	compare();
+	expect_count(2);
+	expect(1, DIFFERENCE_QUORUM_VALUE, "quorum", "2", "1", FIX_NONE);
+	ck_assert_ptr_nonnull(strstr(found.differences[1].reason, "exceeds its value"));
+}
+END_TEST
+
 START_TEST(quorum_values_wait_for_users_who_take_another_round)
 {
 	struct user_row zoe = user_of("zoe", ROLE_CRYPTO_USER), al = user_of("al", ROLE_ADMIN);
@@ -956,6 +968,7 @@ int main(void)
 	tcase_add_test(tests, hsms_that_disagree_about_a_role_lose_the_wrong_one);
 	tcase_add_test(tests, a_lock_of_the_source_goes_before_its_user_is_copied);
 	tcase_add_test(tests, quorum_values_are_raised_last_and_quorum_behind_all);
+	tcase_add_test(tests, a_user_value_above_the_quorum_value_is_not_copied);
 	tcase_add_test(tests, quorum_values_wait_for_users_who_take_another_round);
 	tcase_add_test(tests, quorum_values_are_lowered_first);
 	tcase_add_test(tests, missing_keys_are_copied_and_those_too_many_go);
