@@ -22,7 +22,7 @@ It doesn't change or delete any existing user or key on the source.
 from __future__ import annotations
 
 from .activation import (ACTIVATION_COMMANDS, FIRST_ADMIN, CertificateAuthority, activate, choose_first_password,
-                         initialize, is_initialized)
+                         initialize)
 from .between_clusters import TRANSFER_METHODS, ClusterRoute
 from .connection import ADMIN
 from .ledger import CLUSTER
