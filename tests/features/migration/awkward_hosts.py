@@ -113,7 +113,7 @@ class Case(RunbookTest):
 
     def run_runbook(self, *options, status=0, route=None):
         if not os.path.exists(self.estate.path("the user's runbook")):
-            self.make_plan(*route or ("--destination-cluster-id", self.other))
+            self.make_plan(*route or ("--destination-cluster-id", self.other, "--leave-setting", "mfa"))
             # A plan omits attributes whose values are unknown, so the runbook must handle a missing attribute.
             del self.plan["keys"][0]["attributes"]["id"]
             (self.book / "plan.json").write_text(json.dumps(self.plan))

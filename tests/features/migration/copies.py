@@ -56,6 +56,7 @@ class CopiesTest(LabTest):
     def setUp(self):
         self.estate = lab.Estate(self.lab, "worlds")
         self.estate.lab_command("set", "password-cost", "fast")
+        self.estate.lab_command("set", "lag", "none")
         for side in SIDES:
             self.estate.up(side, "--crypto-user", f"alice:{PASSWORD}")
         for side in SIDES:

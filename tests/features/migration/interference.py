@@ -28,7 +28,8 @@ import lab
 from shared_account import ACTIONS, METHODS, Account
 
 RUNBOOK = ["localhsm", "run", "--", "sh", "-c",
-           'PATH=$PWD/shims:$PATH exec bash move/migrate.sh --rehearsal --credentials people --approval-timeout 0']
+           'PATH=$PWD/shims:$PATH exec bash move/migrate.sh --rehearsal --credentials people --approval-timeout 0 '
+           '"$@"', "sh"]
 CHANGE = re.compile(r"cloudhsmv2 (?!describe|list)|kms (create|import)|(key|user) (?!'?list)|crypto|cluster activate")
 HANG_SECONDS = 600
 
@@ -79,7 +80,8 @@ class Trial:
         events = []
         with open(self.estate.path("output"), "ab") as output:
             process = subprocess.Popen(
-                RUNBOOK, cwd=self.estate.work, stdin=subprocess.DEVNULL, stdout=output, stderr=output,
+                [*RUNBOOK, *self.account.options], cwd=self.estate.work, stdin=subprocess.DEVNULL, stdout=output,
+                stderr=output,
                 env=self.estate.environment({"PAUSE_AT": f"{position} {position + 1}" if action else ""}),
                 start_new_session=True)
         try:

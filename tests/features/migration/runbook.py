@@ -43,7 +43,7 @@ class TwinTest(RunbookTest):
         original.run("sh", str(ROOT / "scripts" / "collect"), "--cluster-id", SOURCE, "--region", runbook_case.REGION,
                      "--credentials", "/dev/stdin", "collected", stdin=self.credentials, check=True)
         self.make_estate(directory=original.path("collected"))
-        self.make_plan("--lists", original.path("collected"), *options)
+        self.unmovable = self.make_plan_that_leaves_unmovable_keys("--inventory", original.path("collected"), *options)
         self.assertTrue(self.plan["complete"])
         rehearsed = self.before
         self.migrate_and_judge()
@@ -69,7 +69,7 @@ class TwinTest(RunbookTest):
 
     def test_to_an_unrelated_cluster(self):
         self.rehearse_and_migrate("--to", "cluster", "--mode", "NON_FIPS")
-        self.assertEqual({row["route"] for row in self.plan["keys"]} - {"undecided"},
+        self.assertEqual({row["route"] for row in self.planned(True) + self.unmovable} - {"undecided"},
                          {"wrap", "trusted-wrap", "pem", "rotate"})
         there = self.keys(self.new_cluster())
         for row in self.planned(True):
@@ -95,7 +95,7 @@ class TwinTest(RunbookTest):
                "--attributes", "encrypt=true", "decrypt=true", "sign=false", "verify=false")
         self.estate.run("sh", str(self.book / "collect"), "--cluster-id", SOURCE, "--cluster-id", cluster, "--region",
                         runbook_case.REGION, "--credentials", "/dev/stdin", "later", stdin=self.credentials, check=True)
-        result = self.estate.run("localhsm", "verify", "--plan", str(self.book / "plan.json"), "--lists", "later")
+        result = self.estate.run("localhsm", "verify", "--plan", str(self.book / "plan.json"), "--inventory", "later")
         self.assertEqual((result.status, {key["label"]: key["result"] for key in result.data["keys"] if key["fails"]}),
                          (1, {"deleted": "missing", "weakened": "differs", "swapped": "differs"}))
 

@@ -18,6 +18,7 @@ import shutil
 
 import lab
 import lists
+import recipes
 import signing
 from lab import PASSWORD, LabTest
 
@@ -116,8 +117,23 @@ def owner_of(key):
     return key["key-info"]["key-owners"][0]["username"]
 
 
+def ca_options(estate):
+    """Returns the options of migrate.sh for a new, empty cluster, and creates the CA's certificate if necessary."""
+    key, certificate = os.path.join(recipes.KEYS, "admin.key"), estate.path("test-ca.crt")
+    if not os.path.exists(certificate):
+        signing.openssl("req", "-x509", "-key", key, "-subj", "/CN=Test CA", "-days", "3650", "-out", certificate)
+    return "--ca-cert", certificate, "--ca-key", key
+
+
+def advised_exclusion(output):
+    """Returns the words of the --leave-key option that a run of migrate.sh suggests, if any."""
+    advice = re.search("^ +(--leave-key(?: 0x[0-9a-f]+)+)$", output.stdout + output.stderr, re.M)
+    return advice[1].split() if advice else []
+
+
 class RunbookTest(LabTest):
-    strict, lag = "off", None
+    strict, lag = "off", "none"
+    plan = None
     other = None  # The ID of a preexisting second cluster that isn't a clone, if the test has one.
 
     @classmethod
@@ -134,8 +150,7 @@ class RunbookTest(LabTest):
         estate.lab_command("set", "password-cost", "fast")
         estate.lab_command("set", "strict", self.strict)
         estate.lab_command("twin", directory or "lists", "--password", PASSWORD)
-        if self.lag:
-            estate.lab_command("set", "lag", self.lag)
+        estate.lab_command("set", "lag", self.lag)
         os.mkdir(estate.path("shims"))
         for program in ("aws", "cloudhsm-cli"):
             os.chmod(estate.write(f"shims/{program}", SHIM.read_text()), 0o700)
@@ -153,8 +168,22 @@ class RunbookTest(LabTest):
         self.planned_files = self.runbook_files()
         self.before = self.keys(SOURCE)
 
-    def migrate(self, *options, status=0, credentials=None, env=None, wrapper=""):
-        """Runs migrate.sh under 'localhsm run', and saves the commands that runbook-shim.sh logged in self.calls."""
+    def make_plan_that_leaves_unmovable_keys(self, *options):
+        """Plans twice, so that the second plan excludes the keys that can't be migrated. Returns their entries."""
+        self.make_plan(*options)
+        unmovable = self.planned(False)
+        if unmovable:
+            self.make_plan(*options, "--leave-key", *(row["key-reference"] for row in unmovable))
+        return unmovable
+
+    def migrate(self, *options, status=0, credentials=None, env=None, wrapper="", adds_ca=True):
+        """Runs migrate.sh under 'localhsm run', and saves the commands that runbook-shim.sh logged in self.calls.
+
+        If the plan creates an empty cluster, and the options name neither a CA nor a cluster, this method adds a CA.
+        """
+        if (adds_ca and self.plan and self.plan["destination"]["kind"] == "new-cluster"
+                and not {"--ca-cert", "--ca-key", "--destination-cluster-id"} & set(options)):
+            options += ca_options(self.estate)
         calls = self.estate.write("calls", "")
         script = f'export RUNBOOK=$$ PATH="$PWD/shims:$PATH"; exec {wrapper} bash "$@"'
         # The outer shell converts a fatal signal into an ordinary exit status.

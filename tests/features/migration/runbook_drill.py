@@ -17,7 +17,7 @@ import sys
 import unittest
 
 import lab
-from runbook_case import REGION, SOURCE, Inventory, RunbookTest, login
+from runbook_case import REGION, SOURCE, Inventory, RunbookTest, ca_options, login
 
 IS_FULL_SIZE = bool(os.environ.get("LOCALHSM_TEST_FULL_SIZE"))
 IS_WHOLE = IS_FULL_SIZE or "--whole" in sys.argv
@@ -88,7 +88,7 @@ class DrillTest(RunbookTest):
     def test_to_a_new_unrelated_cluster(self):
         self.make_source()
         self.make_plan("--to", "cluster", "--mode", "NON_FIPS", "--filter", "attr.label=data")
-        self.drill_chosen("InitializeCluster:1:killed")
+        self.drill_chosen("InitializeCluster:1:killed", command=(*RUNBOOK, *ca_options(self.estate)))
 
     @lab.exhaustive
     def test_to_a_new_clone(self):

@@ -3,13 +3,16 @@
 
 import json
 import os
+import pathlib
 import random
+import re
+import shlex
 
 import lab
 import lists
 import recipes
 import sanitizers
-from runbook_case import REGION, SOURCE, Inventory, RunbookTest, SmallEstate, login
+from runbook_case import REGION, SOURCE, Inventory, RunbookTest, SmallEstate, ca_options, login
 
 # This aws wrapper fails the first $FAIL_TIMES calls of the operation $FAIL_CALL with the error code $FAIL_WITH.
 FAILING_AWS = """#!/bin/sh
@@ -69,9 +72,16 @@ class NewClusterTest(SmallEstate):
         self.estate.shell(recipes.CERTIFICATES)
         self.estate.ask("cluster", "mtls", "register-trust-anchor", "--path", "root.crt", "--cluster-id", SOURCE,
                         as_user=login("admin"))
+        self.estate.run("configure-cli", "remove-cluster", "--cluster-id", SOURCE, check=True)
+        self.estate.run("configure-cli", "add-cluster", "--cluster-id", SOURCE, "--region", REGION,
+                        "--client-cert-hsm-tls-file", "ssl-client.pem", "--client-key-hsm-tls-file", "ssl-client.key",
+                        check=True)
+        self.estate.ask("cluster", "mtls", "set-enforcement", "--level", "cluster", "--cluster-id", SOURCE,
+                        as_user=login("admin"))
         self.plan_to_other("data")
-        self.assertRegex(self.migrate().stdout, "If a KMS key store uses that cluster, don't enforce.*install a "
-                                                "trusted certificate.*restart.*set-enforcement")
+        self.assertRegex(self.migrate(status=1).stdout,
+                         "register-trust-anchor'.\n.*If a KMS key store uses that cluster, don't enforce.*install a "
+                         "trusted certificate.*restart.*set-enforcement")
 
     def test_a_clone_that_is_created_again_does_not_restore_deleted_keys(self):
         far = "us-west-2"
@@ -131,7 +141,24 @@ class NewClusterTest(SmallEstate):
         self.estate.write("cluster.crt", cluster["Certificates"]["ClusterCertificate"])
         self.estate.run("openssl", "verify", "-CAfile", "ca.crt", "cluster.crt", check=True)
         self.assertEqual(self.results(), {"data": "moved"})
-        self.assertFalse((self.book / "ca-rehearsal").exists())
+
+    def test_a_new_cluster_needs_a_ca_and_the_printed_command_creates_one(self):
+        self.make_plan("--to", "cluster", "--mode", "NON_FIPS", *ONE_KEY)
+        advice = self.migrate(status=1, adds_ca=False).stderr
+        self.assertEqual(self.count_calls("create-"), 0)
+        self.estate.shell(re.search("disposable CA, run:\n +(openssl req .*)", advice)[1] + " 2>&1")
+        self.migrate("--preflight", "--ca-cert", "rehearsal-ca.crt", "--ca-key", "rehearsal-ca.key")
+
+    def test_the_ca_that_an_earlier_release_created_is_offered_and_then_found(self):
+        self.make_plan("--to", "cluster", "--mode", "NON_FIPS", *ONE_KEY)
+        saved = self.book / "ca-rehearsal"
+        saved.mkdir()
+        for path, name in zip(ca_options(self.estate)[1::2], ("customerCA.crt", "customerCA.key")):
+            (saved / name).write_text(pathlib.Path(path).read_text())
+        advice = re.search("pass these options:\n +(.*)", self.migrate(status=1, adds_ca=False).stderr)[1]
+        self.migrate(*shlex.split(advice), status=137, env={"KILL_PATTERN": "initialize-cluster", "KILL_AFTER": "1"})
+        self.assertIn("unencrypted private key", self.migrate("--new-terms", adds_ca=False).stdout)
+        self.assertEqual(self.results(), {"data": "moved"})
 
 
 class RecoveryTest(SmallEstate):
@@ -149,10 +176,10 @@ class RecoveryTest(SmallEstate):
         self.assertIn("The check will be retried", self.migrate().stderr)
         self.new_cluster()
 
-    def kill_and_truncate(self, pattern, length, *names):
+    def kill_and_truncate(self, pattern, length):
         """Kills migrate.sh after a matching command, and truncates its files as a host crash might."""
         self.migrate(status=137, env={"KILL_PATTERN": pattern, "KILL_AFTER": "1"})
-        for name in "state/*/*", "*.csv", "*.txt", *names:
+        for name in "state/*/*", "*.csv", "*.txt":
             for path in self.book.glob(name):
                 os.truncate(path, min(length, path.stat().st_size))
 
@@ -160,9 +187,7 @@ class RecoveryTest(SmallEstate):
     def test_a_new_cluster_is_finished_after_crashes(self):
         self.make_plan("--to", "cluster", "--mode", "NON_FIPS", *ONE_KEY)
         self.migrate(status=137, env={"KILL_PATTERN": "initialize-cluster", "KILL_BEFORE": "1"})
-        for path in self.book.glob("ca-rehearsal/*"):
-            os.truncate(path, 0)
-        self.kill_and_truncate("initialize-cluster", 0, "ca-rehearsal/*.crt")
+        self.kill_and_truncate("initialize-cluster", 0)
         self.kill_and_truncate("key delete", 25)
         self.verify(self.migrate())
         self.assertMigrated()
@@ -190,7 +215,7 @@ class RecoveryTest(SmallEstate):
     @lab.exhaustive
     def test_the_ca_and_each_record_are_flushed_before_the_call_that_depends_on_them(self):
         trace = "strace -f -qq -y -o trace -s 40 -e trace=execve,fsync"
-        for options, file, call in ((["--mode", "NON_FIPS"], "ca.key", "initialize-cluster"),
+        for options, file, call in ((["--mode", "NON_FIPS"], "admin.key", "initialize-cluster"),
                                     (["--region", "us-west-2"], "extra-hsm.new", "create-hsm")):
             self.setUp()
             self.make_plan("--to", "cluster", *options, *ONE_KEY)

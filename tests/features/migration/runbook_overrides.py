@@ -12,7 +12,7 @@ import pathlib
 
 import lab
 from lab import ADMIN, ALICE, PASSWORD
-from runbook_case import ROOT, SHIM, RunbookTest, login
+from runbook_case import ROOT, SHIM, RunbookTest, advised_exclusion, ca_options, login
 
 NEW_KEY = "key", "generate-symmetric", "aes", "--key-length-bytes", "32", "--label"
 STORE = {"key-stores": [{"name": "store", "cluster": "old", "password": "kmsPassw0rd"}],
@@ -23,6 +23,7 @@ class OverridesTest(RunbookTest):
     def make_source(self, **more):
         self.estate = estate = lab.Estate(self.lab, f"estate{len(os.listdir(self.lab.dir))}")
         estate.lab_command("set", "password-cost", "fast")
+        estate.lab_command("set", "lag", "none")
         estate.lab_command("apply", "-", stdin=json.dumps(
             {"clusters": [{"name": "old", "admin-password": PASSWORD, "hsm-type": "hsm1.medium"}], **more}))
         estate.make_users("alice")
@@ -37,7 +38,7 @@ class OverridesTest(RunbookTest):
         if from_lists:
             self.estate.run("localhsm", "run", "--", "sh", str(ROOT / "scripts" / "collect"), "--credentials",
                             "/dev/stdin", "lists", stdin=self.credentials)
-            options += "--lists", "lists"
+            options += "--inventory", "lists"
         self.estate.lab_command("plan", *(destination or ["--to", "cluster"]), "--runbook", "book", *options)
 
     def hsm_type(self):
@@ -97,6 +98,26 @@ class OverridesTest(RunbookTest):
                 self.plan_it(*options)
                 self.assertOverrides("--allow-missing-passwords", "keys that user alice owns", status)
 
+    def test_a_key_stores_keys_need_an_admins_list_and_an_exclusion(self):
+        def create_kms_key():
+            store, = self.aws("kms", "describe-custom-key-stores", region="us-east-1")["CustomKeyStores"]
+            self.aws("kms", "create-key", "--origin", "AWS_CLOUDHSM", "--custom-key-store-id",
+                     store["CustomKeyStoreId"], region="us-east-1")
+
+        self.make_source(kms=STORE)
+        with_admin, self.credentials = self.credentials, f"crypto-user alice:{PASSWORD}\n"
+        self.plan_it(from_lists=True, destination=["--to", "kms"])
+        self.assertRegex(self.migrate(status=1).stderr, "needs an admin's key list.*\n +kmsuser")
+        self.credentials = with_admin
+        self.assertIn("might be older than the plan", self.migrate("--allow-new-keys", status=1).stderr)
+        self.plan_it(from_lists=True, destination=["--to", "kms"])
+        output = self.migrate(status=1)
+        self.assertIn("custom key store", output.stderr)
+        self.plan_it(*advised_exclusion(output), from_lists=True, destination=["--to", "kms"])
+        create_kms_key()
+        self.assertIn("pass --allow-new-keys", self.migrate(status=1).stderr)
+        self.assertEqual(self.verify(self.migrate("--allow-new-keys"))["counts"]["key-outcomes"]["only-on-source"], 2)
+
     def test_two_excluded_owners_need_no_passwords(self):
         for destination, overrides in (["--to", "kms"], []), ([], ["--allow-missing-passwords"]):
             with self.subTest(destination=destination):
@@ -133,7 +154,8 @@ class OverridesTest(RunbookTest):
         self.make_source()
         self.plan_it("--unrelated")
         self.assertIn("only to an in-place migration", self.migrate("--allow-warnings", status=2).stderr)
-        self.assertIn("Overridden with --skip-iam-check", self.migrate("--preflight", "--skip-iam-check").stdout)
+        self.assertIn("Overridden with --skip-iam-check", self.migrate("--preflight", "--skip-iam-check",
+                                                                       *ca_options(self.estate)).stdout)
 
 
 if __name__ == "__main__":

@@ -15,7 +15,7 @@ import sanitizers
 import lists
 import signing
 from lab import PASSWORD
-from runbook_case import ODD_LABELS, REGION, SOURCE, Inventory, RunbookTest, SmallEstate, login
+from runbook_case import ODD_LABELS, REGION, SOURCE, Inventory, RunbookTest, SmallEstate, advised_exclusion, login
 
 
 class PasswordTest(SmallEstate):
@@ -193,7 +193,7 @@ class ResumeTest(SmallEstate):
         self.assertIn("the destination's key is not extractable", self.migrate(status=1).stderr)
         self.assertEqual(len(self.keys(self.other)), 1)
 
-    def test_empty_kms_key_of_a_non_extractable_key_fails_a_new_plan(self):
+    def test_empty_kms_key_of_a_non_extractable_key_is_not_a_copy(self):
         target = "--to", "kms", "--filter", "attr.label=data"
         self.make_plan(*target)
         self.migrate()
@@ -202,10 +202,8 @@ class ResumeTest(SmallEstate):
         self.estate.ask("key", "set-attribute", "--filter", "attr.label=data", "--name", "extractable", "--value",
                         "false", "--cluster-id", SOURCE, as_user=login("user0"))
         self.make_plan(*target)
-        result = self.migrate(status=1)
-        self.assertIn("is PendingImport", result.stdout)
-        self.assertEqual([row["label"] for row in self.verify(result, status=1)["keys"] if row["fails"]], ["data"])
-        self.aws("kms", "schedule-key-deletion", *where)
+        self.make_plan(*target, *advised_exclusion(self.migrate(status=1)))
+        self.assertEqual([row["label"] for row in self.planned(False) if row["waiver"] == "user"], ["data"])
         self.verify(self.migrate())
 
     def test_temporary_keys_of_another_plan_are_not_migrated(self):
@@ -377,6 +375,17 @@ class ProtectedTest(RunbookTest):
         self.assertRegex(output, "private keys that localhsm generated.*\n +admin")
         self.assertEqual([key["attributes"]["check-value"] for key in self.keys(other).values()],
                          [key["attributes"]["check-value"] for key in self.before.values()])
+
+    def test_no_rollback_is_offered_after_aws_has_reported_one(self):
+        inventory = Inventory(random.Random(5), users=1)
+        inventory.add("data")
+        self.make_estate(inventory)
+        self.make_plan("--to", "cluster")
+        self.estate.run("key_mgmt_util", "singlecmd", "loginHSM", "-u", "CU", "-s", "user0", "-p", PASSWORD, "findKey",
+                        check=True)  # AWS rolls back if Client SDK 3 has connected recently.
+        result = self.migrate(status=1)
+        self.assertIn("The migration was rolled back", result.stderr)
+        self.assertNotIn("modify-cluster", result.stdout.partition("Migration stopped")[2])
 
     @lab.exhaustive
     def test_rolled_back_in_place_migration_fails(self):

@@ -128,10 +128,10 @@ class ClusterTest(Case):
         self.make_plan("--to", "cluster", "--unrelated", *ONE_KEY)
         options = "--ca-cert", "both.pem", "--ca-key", "both.pem"
         self.kill_at("create-hsm", *options, *approval(self.migrate("--preflight", *options)))
-        self.assertIn("requires --ca-key", self.migrate(status=2).stderr)
+        self.assertIn("requires --ca-key", self.migrate(status=2, adds_ca=False).stderr)
         terms, = self.book.glob("state/terms-*")
         terms.rename(self.book / "terms")  # Release 0.6.0 saved no terms.
-        self.assertIn("had the option --ca-cert", self.migrate(status=1).stderr)
+        self.assertIn("had the option --ca-cert", self.migrate(status=1, adds_ca=False).stderr)
         (self.book / "terms").rename(terms)
         self.wrap_aws('for word; do case $word in file://*) cat "${word#file://}" >>sent ;; esac; done')
         self.migrate("--ca-key", "ca.key")
@@ -141,7 +141,7 @@ class ClusterTest(Case):
         self.assertEqual([path for path in files if "PRIVATE KEY" in pathlib.Path(path).read_text()], [])
         self.estate.lab_command("cloudhsmv2", "untag-resource", "--region", REGION, "--resource-id", self.new_cluster(),
                                 "--tag-key-list", "localhsm-migrate")
-        self.migrate("--preflight")
+        self.migrate("--preflight", adds_ca=False)
         self.assertIn("a different CA signed", self.migrate("--preflight", "--ca-cert", "other.crt", status=1).stdout)
 
     def test_a_key_is_not_shared_with_another_user_of_the_same_name(self):
@@ -176,7 +176,8 @@ class ClusterTest(Case):
         self.assertCountEqual(['"moved"' in text for text in results], [True, False])
         # An inventory that is collected later is verified with the latest results, which must keep the proof.
         (self.book / "lists-rehearsal").rename(self.book / "later")
-        self.estate.lab_command("verify", "--plan", str(self.book / "plan.json"), "--lists", str(self.book / "later"))
+        self.estate.lab_command("verify", "--plan", str(self.book / "plan.json"), "--inventory",
+                                str(self.book / "later"))
         self.estate.ask("key", "generate-symmetric", "aes", "--key-length-bytes", "32", "--label", "late",
                         "--cluster-id", SOURCE, as_user=login("user0"))
         command = re.search("    (localhsm plan .*)", self.migrate(status=1).stdout)[1]
@@ -333,7 +334,8 @@ class ResumedRunTest(Case):
         def change_plan(text):
             plan = json.loads(text)
             plan["complete"], plan["source"]["quorum-values"] = False, {"user": 2}
-            plan["keys"][0]["route"], plan["users"][0]["route"] = "stays", "stays"
+            plan["excluded-settings"], plan["users"][0]["route"] = ["mfa"], "stays"
+            plan["keys"][0].update(route="stays", waiver="user")
             return json.dumps(plan)
 
         self.estate.shell(f"{MAKE_CAS}; mkdir no-keys; touch same; echo 'crypto-user user0:N3w-password' >new")
@@ -345,7 +347,7 @@ class ResumedRunTest(Case):
         self.assertStops("HSMs, CA, Override", *secrets, "--subnet-ids", self.subnet(), "--ca-cert",
                          "other.crt", "--ca-key", "other.key", "--skip-iam-check")
         with self.edited("plan.json", change_plan):
-            self.assertStops("Keys, Not migrated, Users, Quorum lost, Incomplete, Plan", *secrets)
+            self.assertStops("Keys, Not migrated, Users, Manual step, Excluded, Incomplete, Plan", *secrets)
         with self.edited("runbook/to_cluster.py", lambda text: text.replace("then deletes", "keeps")):
             self.assertStops("Steps, Code", *secrets)
         self.migrate(*secrets)  # An override promises nothing, so it may be dropped.

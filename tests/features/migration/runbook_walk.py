@@ -34,7 +34,7 @@ class RandomMigrationTest(RunbookTest):
         if target in ("clone", "in place") and kind[0] == "hsm1.medium":
             inventory.keys = [key for key in inventory.keys if key["attributes"]["key-type"] != "des3"]
         self.make_estate(inventory)
-        self.make_plan(*self.choose_destination(chance, target, kind[1]))
+        unmovable = self.make_plan_that_leaves_unmovable_keys(*self.choose_destination(chance, target, kind[1]))
         self.estate.lab_command("set", "lag", chance.choice(["none", "realistic"]))
         for _ in range(chance.randint(0, 4)):
             when = {chance.choice(["KILL_BEFORE", "KILL_AFTER", "KILL_AFTER"]): str(chance.randint(1, 14))}
@@ -49,7 +49,7 @@ class RandomMigrationTest(RunbookTest):
         self.assertMigrated()
         self.assertLessEqual(len(self.aws("cloudhsmv2", "describe-backups", "--filters", "states=READY", "--query",
                                           "Backups[?SourceBackup]", region="us-west-2")), 1)
-        for row in self.planned(False):
+        for row in unmovable:
             self.assertCannotMove(row)
 
     def choose_destination(self, chance, target, mode):

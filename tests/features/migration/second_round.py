@@ -10,7 +10,7 @@ import time
 
 import lab
 from lab import PASSWORD
-from runbook_case import REGION, ROOT, SOURCE, Inventory, RunbookTest, login
+from runbook_case import REGION, ROOT, SOURCE, Inventory, RunbookTest, advised_exclusion, login
 
 ONE_KEY = "--filter", "attr.label=trial"
 EXPIRED_AWS = """#!/bin/sh
@@ -85,7 +85,7 @@ class OptionsTest(Case):
                                            ("KILL_AFTER", 0, "ignores the destination")):
             self.migrate("--new-terms", status=137, env={"KILL_PATTERN": "create-cluster", when: "1"})
             self.stop_in_preflight("--destination-cluster-id", "cluster-aaaaaaaaaaa")
-            result = self.migrate(status=status)
+            result = self.migrate(status=status, adds_ca=status == 0)
             self.assertIn(announcement, result.stdout + result.stderr)
         self.assertEqual(len(self.keys(self.new_cluster())), 1)
 
@@ -169,7 +169,7 @@ class LabelsTest(Case):
 
 
 class QuorumAdviceTest(RunbookTest):
-    def test_the_command_for_the_quorum_service_comes_last(self):
+    def test_the_migration_is_complete_once_the_advice_is_followed_or_the_quorum_is_excluded(self):
         inventory = Inventory(random.Random(1), 1, "hsm2m.medium")
         inventory.add("trial")
         self.make_estate(inventory)
@@ -181,8 +181,68 @@ class QuorumAdviceTest(RunbookTest):
         for service in services:
             self.estate.ask("quorum", "token-sign", "set-quorum-value", "--service", service, "--value", "2",
                             as_user=login("admin"))
-        self.make_plan("--destination-cluster-id", self.add_cluster())
-        self.assertEqual(re.findall(r"set-quorum-value --service (\w+)", self.migrate().stdout), services)
+        other = self.add_cluster()
+        self.make_plan("--destination-cluster-id", other)
+        self.migrate("--dry-run")
+        approval = re.search(r"--approve \w+", self.migrate("--preflight").stdout)[0].split()
+        output = self.migrate(*approval, status=1)
+        self.assertIn("Migration incomplete. The keys were migrated", output.stdout)
+        self.verify(output, status=1)
+        commands = re.findall("(?m)quorum token-sign set-quorum-value .*$", output.stdout)
+        self.assertEqual([command.split()[4] for command in commands], services)
+        self.make_plan("--destination-cluster-id", other, *re.search("--leave-setting .*", output.stdout)[0].split())
+        self.verify(self.migrate("--new-terms"))
+        self.make_plan("--destination-cluster-id", other)
+        for command in commands:
+            self.estate.ask(*command.split(), "--cluster-id", other, as_user=login("admin"))
+        self.verify(self.migrate())
+
+
+class LeftBehindTest(RunbookTest):
+    def setUp(self):
+        inventory = Inventory(random.Random(1), 1, "hsm2m.medium")
+        inventory.add("trial")
+        inventory.add("cards")
+        for label in "root", "seal":
+            inventory.add(label, extractable=False)
+        self.make_estate(inventory)
+        self.other = self.add_cluster()
+
+    def test_the_preflight_stops_and_prints_one_option(self):
+        self.make_plan("--destination-cluster-id", self.other)
+        output = self.migrate(status=1)
+        self.assertRegex(output.stderr, 'extractable.*\n +0x\\w+ "root"\n +0x\\w+ "seal"\n')
+        self.assertEqual(self.count_calls("user create"), 0)
+        self.make_plan("--destination-cluster-id", self.other, *advised_exclusion(output))
+        self.assertEqual(self.verify(self.migrate())["counts"]["key-outcomes"]["excluded"], 2)
+
+    def test_a_filter_must_match_a_key(self):
+        self.make_plan("--destination-cluster-id", self.other, "--filter", "attr.label=crads")
+        self.assertIn("filter matches no key", self.migrate(status=1).stderr)
+
+    def test_an_exclusion_does_not_cover_a_new_key_with_the_same_reference(self):
+        """The simulator doesn't reuse references, so this test changes the plan's record of the old key instead."""
+        self.make_plan("--destination-cluster-id", self.other, "--leave-key", "root", "seal")
+        self.planned(False)[0]["key-type"] = "des3"
+        (self.book / "plan.json").write_text(json.dumps(self.plan))
+        self.assertRegex(self.migrate(status=1).stderr, 'has new keys.*\n.*"root" of user0\n')
+        output = self.migrate("--allow-new-keys")
+        counts = "2 of 5 keys were migrated, and 2 exist only on the source"
+        self.assertIn(counts, output.stdout)
+        self.assertIn(counts, self.verify(output)["summary"])
+
+    def test_a_copy_that_is_deleted_during_the_run_fails_it(self):
+        self.make_plan("--to", "kms", *ONE_KEY)
+        self.migrate()
+        (imported,), = self.kms_keys().values()
+        self.estate.ask("key", "set-attribute", "--filter", "attr.label=trial", "--name", "extractable", "--value",
+                        "false", "--cluster-id", SOURCE, as_user=login("user0"))
+        self.make_plan("--to", "kms", "--leave-key", "root", "seal")
+        output = self.migrate(status=1, env={
+            "HOOK_PATTERN": "create-key",
+            "BEFORE": f"localhsm kms schedule-key-deletion --region {REGION} --key-id {imported}"})
+        self.assertEqual(advised_exclusion(output), ["--leave-key", min(self.before)])
+        self.assertEqual([row["label"] for row in self.verify(output, status=1)["keys"] if row["fails"]], ["trial"])
 
 
 class RehearsalTest(lab.LabTest):
@@ -192,6 +252,7 @@ class RehearsalTest(lab.LabTest):
         self.lab.cache_runbook_bytecode()
         self.real = lab.Estate(self.lab, "real")
         self.real.lab_command("set", "password-cost", "fast")
+        self.real.lab_command("set", "lag", "none")
         self.source = self.real.up("source", "--crypto-user", f"alice:{PASSWORD}")["cluster-id"]
         self.other = self.real.up("other")["cluster-id"]
         self.people = self.real.write("people", f"admin admin:{PASSWORD}\ncrypto-user alice:{PASSWORD}\n")
@@ -277,9 +338,10 @@ class EarlierCopiesTest(Case):
                          "doesn't have their originals.*\n.*trial")
         self.make_plan("--destination-cluster-id", other)
         self.change(other, "cards", "delete")
-        self.assertCounts(1, "1 of 2 keys was migrated, and 1 exists only on the source")
-        self.make_plan("--destination-cluster-id", other)
-        self.assertCounts(0, "1 key can't be migrated")
+        output = self.migrate(status=1)
+        self.assertRegex(output.stderr, 'which the destination no longer has.\n +0x\\w+ "cards"\nStop')
+        self.make_plan("--destination-cluster-id", other, *advised_exclusion(output))
+        self.assertCounts(0, "1 key was excluded")
 
     def test_a_restored_copy_without_a_check_value_is_compared(self):
         self.estate.ask("key", "generate-symmetric", "generic-secret", "--label", "mac", "--key-length-bytes", "32",
@@ -392,7 +454,7 @@ class EarlierCopiesTest(Case):
         other = self.new_cluster()
         self.estate.lab_command("plan", "--source-cluster-id", other, "--to", "kms", "--region", "us-west-2",
                                 "--runbook", str(self.book))
-        self.migrate()
+        self.migrate(adds_ca=False)
         result = self.estate.run(*verify, "--destination-cluster-id", other)
         self.assertEqual(re.findall(r"another destination \((.*?)\)", result.stdout), [f"kms-{REGION}"], str(result))
 
@@ -401,7 +463,7 @@ class EarlierCopiesTest(Case):
         self.migrate()
         (imported,), = self.kms_keys().values()
         self.change(SOURCE, "trial")
-        self.make_plan("--to", "cluster", "--unrelated")
+        self.make_plan("--to", "cluster", "--unrelated", "--leave-key", "trial")
         counts = "1 of 2 keys was migrated. 1 key might exist only on the source"
         self.assertRegex(self.assertCounts(0, counts), f'(?s)Don.t delete the source.*"trial": \\S*{imported} in kms-')
         other = self.new_cluster()
@@ -431,7 +493,7 @@ class AdminsTest(Case):
         first = self.migrate("--destination-cluster-id", other,
                              credentials=f"{self.credentials}admin ours:{PASSWORD}\n")
         self.make_plan("--to", "cluster", "--unrelated")
-        second = self.migrate("--preflight", status=None)
+        second = self.migrate("--preflight", status=None, adds_ca=False)
         for result in first, second:
             self.assertEqual(re.findall(r"(\w+) \(admin\): UNCONFIRMED", result.stdout), ["theirs"], str(result))
         self.assertEqual(re.findall(r"Users +(.*): .*theirs", second.stdout), ["already on the destination"])

@@ -8,7 +8,7 @@ import re
 
 import lab
 from lab import ADMIN, ALICE, PASSWORD
-from runbook_case import ROOT
+from runbook_case import ROOT, ca_options
 
 SHIM = pathlib.Path(__file__).with_name("pausing-shim.sh")
 REGION, FAR_REGION = "us-east-1", "us-west-2"
@@ -60,6 +60,7 @@ class Account:
         self.method, self.estate = method, lab.Estate(laboratory, method)
         clusters, plan_options = METHODS[method]
         self.estate.lab_command("set", "password-cost", "fast")
+        self.estate.lab_command("set", "lag", "none")
         self.estate.lab_command("set", "quota-hsms", "--number", "12")
         if method == "clone":  # The backup is older than the users and keys, so the runbook must replicate them.
             self._apply([cluster("source")])
@@ -75,6 +76,7 @@ class Account:
         self.region = self.plan["destination"]["region"]
         self.estate.write("people", "".join(f"{each['role']} {each['username']}:{PASSWORD}\n"
                                             for each in [user("admin", "admin"), *clusters[0]["users"]]))
+        self.options = ca_options(self.estate) if method == "new-cluster" else ()
         self.estate.shell('cp -a move second; cp -a "$LOCALHSM_CLIENT" second-client; mkdir shims')
         for program in "aws", "cloudhsm-cli":
             os.chmod(self.estate.write(f"shims/{program}", SHIM.read_text()), 0o700)
@@ -172,7 +174,7 @@ class Account:
 
     def run_second_operator(self):
         self.estate.run("localhsm", "run", "--", "bash", "second/migrate.sh", "--rehearsal", "--credentials", "people",
-                        env={"LOCALHSM_CLIENT": self.estate.path("second-client")}, timeout=1200)
+                        *self.options, env={"LOCALHSM_CLIENT": self.estate.path("second-client")}, timeout=1200)
 
     def delete_hsm(self, cluster_id, region):
         self.localhsm(f"cloudhsmv2 delete-hsm --region {region} --cluster-id {cluster_id} "

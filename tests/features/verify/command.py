@@ -19,13 +19,13 @@ from lists import AFTER_MIGRATION, BEFORE_MIGRATION, CLUSTER as SOURCE, NEW_CLUS
 ORIGIN = {"local": True, "always-sensitive": True}
 REGISTERED = [{"strategy": "token-sign", "status": "enabled"}]
 TARGETS = {
-    "cluster": ["--destination-cluster-id", OTHER],
-    "new-cluster": ["--to", "cluster", "--mode", "NON_FIPS"],
+    "cluster": ["--destination-cluster-id", OTHER, "--leave-key", "root"],
+    "new-cluster": ["--to", "cluster", "--mode", "NON_FIPS", "--leave-key", "root"],
     "new-clone": ["--to", "cluster", "--region", "eu-west-1"],
     "in-place": ["--to", "cluster"],
-    "kms": ["--to", "kms"],
+    "kms": ["--to", "kms", "--leave-key", "root"],
     "filtered": ["--to", "cluster", "--filter", "attr.label=orders"],
-    "waived": ["--to", "cluster", "--mode", "NON_FIPS", "--leave-key", "same", "shared", "0x40001",
+    "waived": ["--to", "cluster", "--mode", "NON_FIPS", "--leave-key", "same", "shared", "0x40001", "root",
                "--leave-user", "Bob"],
 }
 CLUSTERS = ("cluster", "new-cluster", "new-clone", "in-place")
@@ -140,6 +140,11 @@ class VerifyTest(LabTest):
         self.migrate(target)
         self.plan["keys"][OLD["shared"]].update({"route": "stays", "waiver": "user"})
 
+    def migrate_without_excluding_root(self, target):
+        self.migrate(target)
+        self.plan["keys"][OLD["root"]].update(route="rotate", reason="The key is not extractable.")
+        del self.plan["keys"][OLD["root"]]["waiver"]
+
     def wrapped(self, row):
         """Returns the unwrapped copy of a planned key. The new key references sort in the opposite order to the old."""
         key = self.copies[row["key-reference"]]
@@ -177,8 +182,8 @@ class VerifyTest(LabTest):
             files["lists/kms-keys.json"] = {"kms-keys": {"region": "eu-west-1", "keys": list(self.copies.values())}}
         lists.write(book, {**files, **self.files})
         nowhere = self.estate.path("nowhere")
-        result = self.estate.run("localhsm", "verify", "--plan", "book/plan.json", "--lists", "book/lists", *options,
-                                 env={"LOCALHSM_HOME": nowhere, "LOCALHSM_CLIENT": nowhere})
+        result = self.estate.run("localhsm", "verify", "--plan", "book/plan.json", "--inventory", "book/lists",
+                                 *options, env={"LOCALHSM_HOME": nowhere, "LOCALHSM_CLIENT": nowhere})
         self.assertFalse(os.path.exists(nowhere))
         return result
 
@@ -340,10 +345,30 @@ class VerifyTest(LabTest):
         self.destination.keys.append(make_key(51, "orders"))
         self.verify(0)
 
+    def test_key_that_cannot_be_migrated_fails_until_it_is_excluded_or_deleted(self):
+        for target in "cluster", "new-cluster", "kms":
+            self.migrate_without_excluding_root(target)
+            self.assertFails("root", "missing")
+            self.assertFinding(1, "plan", "--leave-key", "--allow-new-keys")
+            self.assertEqual(self.outcomes("cannot-be-migrated", "only-on-source"), [1, 1])
+            self.assertEqual([(row["end"], row.get("waiver")) for row in (self.row("root"), *self.data["left"])],
+                             [("failed", None)] * 2)
+            del self.source.keys[OLD["root"]]
+            self.verify(0)
+
     def test_exclusion_does_not_cover_a_new_key_with_the_same_reference(self):
-        self.migrate("new-cluster")
-        self.source.keys[OLD["root"]] = make_key(OLD["root"], "new", check_value="0x123456")
-        self.assertFinding(1, "new-keys", "1 key that the plan doesn't include")
+        for target in "new-cluster", "kms", "new-clone":
+            for label, new_key, status in (
+                    ("root", make_key(OLD["root"], "root", check_value="0x123456"), 1),
+                    ("root", make_key(OLD["root"], "relabeled", extractable=False), 0),
+                    ("mac", secret(OLD["mac"], "new"), 1), ("mac", secret(OLD["mac"], "mac", owner="bob"), 1)):
+                with self.subTest(target=target, new_key=new_key):
+                    self.migrate(target)
+                    self.plan["keys"][OLD[label]].update(route="stays", waiver="user")
+                    self.source.keys[OLD[label]] = new_key
+                    self.assertEqual([each["topic"] for each in self.verify(status)["findings"] if each["fails"]],
+                                     ["new-keys"] * status)
+                    self.verify(0, "--allow-new-keys")
 
     def test_in_place_plan_without_the_keys_of_kmsuser_fails(self):
         self.migrate("in-place")
@@ -352,7 +377,7 @@ class VerifyTest(LabTest):
 
     def test_undecided_keys_and_users_fail(self):
         for target in ("new-cluster", "kms"):
-            self.migrate(target)
+            self.migrate_without_excluding_root(target)
             self.plan["keys"][OLD["root"]]["route"] = "undecided"
             self.assertFails("root", "missing")
             self.assertEqual(self.row("root")["end"], "gap")
@@ -372,7 +397,7 @@ class VerifyTest(LabTest):
         self.migrate("waived")
         del self.destination.users[2]
         self.assertEqual([(row["label"], row["waiver"]) for row in self.verify(0)["left"]],
-                         [("mac", "user"), ("shared", "user"), ("same", "user"), ("same", "user"), ("root", "final")])
+                         [("mac", "user"), ("shared", "user"), ("same", "user"), ("same", "user"), ("root", "user")])
         self.assertEqual([(row["username"], row["result"], row["end"]) for row in self.data["users"]][-1],
                          ("bob", "missing", "waived"))
         self.source.files["gaps.json"] = {"collect-gaps": [
@@ -416,7 +441,7 @@ class VerifyTest(LabTest):
         self.assertIn("Create a new plan", self.row("orders")["detail"])
 
     def test_existing_copy_of_a_key_that_cannot_be_migrated_must_match(self):
-        self.migrate("cluster")
+        self.migrate_without_excluding_root("cluster")
         self.plan["keys"][OLD["root"]]["destination-reference"] = reference(700)
         self.destination.keys.append({**make_key(8, "root", extractable=False), "key-reference": reference(700)})
         self.verify(0)
@@ -434,11 +459,16 @@ class VerifyTest(LabTest):
     def outcomes(self, *names):
         return [self.data["counts"]["key-outcomes"][name] for name in names]
 
+    def test_only_a_confirmed_copy_makes_up_for_a_key_that_cannot_be_migrated(self):
+        self.migrate("cluster")
+        self.plan["keys"][OLD["mac"]].update({"route": "rotate",
+                                              "may-be-same-as": self.copy_of("mac")["key-reference"]})
+        self.assertFails("mac", "unproved")
+        self.destination.keys.remove(self.copy_of("mac"))
+        self.assertFails("mac", "missing")
+
     def test_lost_copy_of_a_key_that_cannot_be_migrated_fails_if_the_plan_relies_on_it(self):
-        self.migrate("cluster")
-        self.plan["keys"][OLD["root"]]["may-be-same-as"] = reference(700)
-        self.assertFinding(0, "cluster", "isn't in the destination's inventory")
-        self.migrate("cluster")
+        self.migrate_without_excluding_root("cluster")
         self.plan["keys"][OLD["root"]]["destination-reference"] = reference(700)
         self.assertFails("root", "missing")
         del self.source.keys[OLD["root"]]
@@ -448,14 +478,15 @@ class VerifyTest(LabTest):
         for target, side in ("new-clone", "source"), ("new-cluster", "destination"), ("in-place", "destination"):
             with self.subTest(target):
                 self.migrate(target)
-                verified, left = (self.verify(0)["counts"]["key-outcomes"][name]
-                                  for name in ("verified", "only-on-source"))
+                self.verify(0)
+                verified, excluded, left = self.outcomes("verified", "excluded", "only-on-source")
                 self.plan["keys"][OLD["orders"]].update(route="stays", waiver="user")
                 self.assertEqual(self.verify(0)["findings"], [])
-                self.assertEqual(self.outcomes("verified", "excluded", "only-on-source"), [verified, 0, left])
+                self.assertEqual(self.outcomes("verified", "excluded", "only-on-source"), [verified, excluded, left])
                 getattr(self, side).keys[OLD["orders"]]["attributes"]["encrypt"] = False
                 self.assertFinding(0, "cluster", "doesn't match the original")
-                self.assertEqual(self.outcomes("verified", "excluded", "only-on-source"), [verified - 1, 1, left])
+                self.assertEqual(self.outcomes("verified", "excluded", "only-on-source"),
+                                 [verified - 1, excluded + 1, left])
                 self.assertEqual([each["name"] for each in self.row("orders")["differences"]], ["encrypt"])
                 self.assertIn("orders", [row["label"] for row in self.data["left"]])
 
@@ -521,28 +552,38 @@ class VerifyTest(LabTest):
                 side.keys.append(brief(make_key(60, "of KMS")))
                 side.files["gaps.json"] = {"collect-gaps": [
                     {"cluster-id": side.cluster, "file": "keys.json", "keys-of": "kmsuser", "reason": "no login"}]}
-            self.verify(0)
+            self.verify(int(target == "new-cluster"))
             self.assertEqual([(row["owner"], row["result"]) for row in self.data["keys"] if row["label"] == "of KMS"],
                              [("kmsuser", "unproved")])
+        self.verify(0, "--allow-new-keys")
+        self.plan["users"].append({**self.plan["users"][1], "username": "kmsuser", "route": "stays", "unlisted": True})
+        self.verify(0, "--allow-new-keys")
+        self.plan["source"]["admin-listed"] = False
+        self.verify(1, "--allow-new-keys")
 
-    def test_clone_and_in_place_migration_must_keep_key_store_keys(self):
-        for target, status in (("new-clone", 1), ("in-place", 1), ("new-cluster", 0), ("kms", 0)):
+    def test_key_store_keys_must_be_migrated_or_excluded(self):
+        for target, keeps_all in (("new-clone", True), ("in-place", True), ("new-cluster", False), ("kms", False)):
             self.migrate(target)
             self.plan.update({"complete": False, "other-keys": [{"key-reference": reference(60), "label": "of KMS"}]})
-            for side in filter(None, (self.source, self.destination if status else None)):
+            for side in filter(None, (self.source, self.destination if keeps_all else None)):
                 side.data["keys"] = {"listed_by": [user["username"] for user in side.users]}
                 side.users.append(lists.user("kmsuser", "crypto-user"))
             if self.source:
                 self.source.keys.append(brief(make_key(60, "of KMS")))
-            self.verify(status)
-            if status:
-                self.assertEqual(self.failures(), {reference(60): ("missing",)})
+            self.verify(1)
+            self.assertEqual(self.failures(), {reference(60): ("missing",)})
+            if keeps_all:
                 self.destination.keys.append(brief(make_key(60, "of KMS")))
-                self.verify(0)
-                self.destination.data["keys"]["listed_by"].remove("admin")
-                self.assertFinding(1, "lists", "Add an admin")
             else:
-                self.assertIn(("of KMS", "final"), [(row["label"], row["waiver"]) for row in self.data["left"]])
+                self.plan["other-keys"][0]["waiver"] = "user"
+            self.verify(0)
+            (self.destination if keeps_all else self.source).data["keys"]["listed_by"].remove("admin")
+            self.assertFinding(1, "lists", "Add an admin")
+
+    def test_keys_of_an_excluded_user_need_an_admins_list(self):
+        self.migrate("waived")
+        self.source.data["keys"] = {"listed_by": ["alice"]}
+        self.assertFinding(1, "lists", "neither the key list of user bob nor an admin's")
 
     # The following tests cover users and cluster settings.
 
@@ -557,16 +598,27 @@ class VerifyTest(LabTest):
         self.assertFails("admin", "missing")
         self.assertEqual(self.data["users"][-1]["result"], "extra")
 
-    def test_settings_that_the_plan_expects_to_lose_do_not_fail(self):
+    def test_a_recreated_user_needs_no_signing_key(self):
         self.migrate_without_key_quorum("new-cluster")
         self.destination.users[2]["quorum"] = []
         self.assertFinding(0, "users", "1 user")
         self.assertEqual([row["username"] for row in self.data["users"] if row["result"] == "differs"], ["bob"])
-        for target, status in (("new-cluster", 0), ("new-clone", 1)):
+
+    def test_each_setting_is_required_unless_the_plan_excludes_it(self):
+        settings = ["quorum", "mfa", "mtls"]
+        for target in "new-cluster", "new-clone":
             self.migrate(target)
             self.source.data = {"quorum-values": {"user": 2}, "mtls-enforcement": {"mtls-enforcement-level": "cluster"}}
-            self.assertFinding(status, "quorum", "--service user --value 2")
-            self.assertFinding(status, "mtls", "enforces")
+            self.source.users[0].update(mfa=REGISTERED, quorum=REGISTERED)
+            for required in settings:
+                self.plan["excluded-settings"] = [setting for setting in settings if setting != required]
+                failing = [each["topic"] for each in self.verify(1)["findings"] if each["fails"]]
+                self.assertEqual(failing + list(self.failures()), ["admin" if required == "mfa" else required])
+                self.assertIn(f"create a new plan with '--leave-setting {required}'", str(self.data))
+            self.plan["excluded-settings"] = settings
+            self.assertFinding(0, "quorum", "The plan excludes")
+            del self.plan["excluded-settings"]
+            self.verify(1)
 
     def test_settings_lost_on_a_clone_still_fail_with_a_second_plan(self):
         def plan_again():
@@ -590,19 +642,14 @@ class VerifyTest(LabTest):
         self.assertIn("contain cluster nope. It contains only", result.answer["data"])
 
     def test_quorum_values_are_compared_with_those_in_the_plan(self):
-        for target, sides, status in (("in-place", ["source"], 1), ("cluster", ["source"], 0),
-                                      ("cluster", ["source", "destination"], 1)):
-            self.migrate(target)
-            if self.source:
-                self.source.data = {"quorum-values": {"user": 2}}
-            for side in sides:
-                self.plan[side]["quorum-values"]["user"] += 1
-            self.assertFinding(status, "quorum", "--service user --value 2")
+        self.migrate("in-place")
+        self.plan["source"]["quorum-values"]["user"] = 2
+        self.assertFinding(1, "quorum", "--service user --value 2")
 
     def test_the_command_for_the_quorum_service_comes_last(self):
         self.migrate("cluster")
         self.source.data = {"quorum-values": {"user": 2, "quorum": 2, "cluster": 2}}
-        self.assertEqual(re.findall(r"--service (\w+)", str(self.verify(0)["findings"])), ["user", "cluster", "quorum"])
+        self.assertEqual(re.findall(r"--service (\w+)", str(self.verify(1)["findings"])), ["user", "cluster", "quorum"])
 
     def test_destination_cluster_must_match_the_plan(self):
         for target, description, text in (
@@ -742,7 +789,7 @@ class VerifyTest(LabTest):
 
         for target, there, status in (("new-clone", anchors("b"), 1), ("new-clone", anchors(""), 1),
                                       ("new-clone", anchors("a", "inconsistent"), 1), ("new-clone", anchors("ba"), 0),
-                                      ("cluster", anchors("b"), 1), ("cluster", anchors(""), 0)):
+                                      ("cluster", anchors("b"), 1), ("cluster", anchors(""), 1)):
             self.migrate(target)
             self.source.data, self.destination.data = anchors("a"), there
             self.assertFinding(status, "mtls", "mutual TLS")
@@ -979,7 +1026,7 @@ class VerifyTest(LabTest):
         saved["date"] = "Monday"
         self.assertFinding(1, "lists", "can't be parsed")
 
-    def test_earlier_kms_key_must_be_enabled_or_pending_deletion(self):
+    def test_earlier_kms_key_must_be_enabled(self):
         self.migrate("kms")
         self.plan["keys"][OLD["mac"]]["route"] = "rotate"
         self.verify(0)
@@ -987,7 +1034,7 @@ class VerifyTest(LabTest):
             self.copy_of("mac")["KeyMetadata"]["KeyState"] = state
             self.assertFails("mac", "differs", "key-state")
         self.copy_of("mac")["KeyMetadata"]["KeyState"] = "PendingDeletion"
-        self.verify(0)
+        self.assertFails("mac", "missing")
 
     def test_kms_key_with_another_public_key_is_not_a_copy_of_an_excluded_key(self):
         self.migrate("kms")
@@ -1018,13 +1065,13 @@ class VerifyTest(LabTest):
     def test_html_report_names_keys_that_exist_only_on_the_source(self):
         self.migrate("waived")
         self.assertIn("7 of 12 keys were migrated, and 5 exist only on the source", self.verify(0)["summary"])
-        self.assertIn("4 keys were excluded; 1 key can't be migrated", self.data["summary"])
+        self.assertIn("5 keys were excluded", self.data["summary"])
         first_page = self.run_verify("--output", "html").stdout.split("</style>")[1].split("<details>")[0]
         self.assertIn("<code>root</code>", first_page)
         self.assertNotIn("good", first_page)
         for key in self.plan["keys"]:
             key.update(route="stays", waiver="filter")
-        self.assertFinding(0, "plan", "filter didn't match any key")
+        self.assertFinding(1, "plan", "filter didn't match any key")
 
     def test_input_digests_can_be_reproduced_with_sha256sum(self):
         self.migrate("cluster")
@@ -1069,7 +1116,7 @@ class AdviceTest(LabTest):
             for cluster in source, clone:
                 estate.run("sh", "book/collect", "--cluster-id", cluster, "--credentials", "people", "book/lists",
                            env={"XDG_STATE_HOME": estate.path("state")})
-            data = estate.run("localhsm", "verify", "--plan", "book/plan.json", "--lists", "book/lists").data
+            data = estate.run("localhsm", "verify", "--plan", "book/plan.json", "--inventory", "book/lists").data
             return {each["topic"]: each["text"] for each in data["findings"] if each["fails"]}
 
         ask(source, lab.BOB, "key generate-symmetric aes --label own --key-length-bytes 16")

@@ -22,13 +22,14 @@ import people
 
 MESSAGE = b"sixteen bytes..."
 AES_KEY_GEN, AES_ECB, SHA256_HMAC, ECDSA_SHA256, PADDED_WRAP = 0x1080, 0x1081, 0x251, 0x1044, 0x8000210a
-RSA_OAEP, SHA256, MGF1_SHA256, DESTROYABLE = 0x9, 0x250, 2, 0x172
+RSA_OAEP, SHA256, MGF1_SHA256, DESTROYABLE, CHECK_VALUE = 0x9, 0x250, 2, 0x172, 0x90
 STORE_PASSWORD = "St0re-pass!"
+CLASSES = {ck.PUBLIC_KEY: "public-key", ck.PRIVATE_KEY: "private-key", ck.SECRET_KEY: "secret-key"}
 
 # Describes what one user can do with one key. 'material' identifies the key's value, such as by a test ciphertext.
 # 'results' contains the outcomes of test operations, and 'can_leave' is True if the key can be exported.
 # 'purposes' is the set of the operations "decrypt" and "wrap" that work.
-Use = collections.namedtuple("Use", "label kind type handle material results purposes can_leave can_be_deleted "
+Use = collections.namedtuple("Use", "label kind type reference material results purposes can_leave can_be_deleted "
                                     "can_be_changed")
 # Describes a cluster as applications see it: each user's role, whether the user can log in, and the user's keys.
 View = collections.namedtuple("View", "roles logs_in keys")
@@ -71,7 +72,16 @@ def try_rsa_key(session, key, kind, payload):
     return modulus, (unwraps,), attempt(session.run, "Decrypt", oaep, key, ciphertext) == MESSAGE, False
 
 
-def try_key(session, key, wrapping):
+def find_reference(session, key, listed):
+    """A handle is valid only in one process, so this finds the key in the output of 'key list --verbose'."""
+    label, kind = session.get(key, ck.LABEL).decode(), int.from_bytes(session.get(key, ck.CLASS), "little")
+    check_value = attempt(session.get, key, CHECK_VALUE) or b""
+    return next(each["key-reference"] for each in listed
+                if (each["attributes"]["label"], each["attributes"]["class"]) == (label, CLASSES[kind])
+                and each["attributes"].get("check-value", "").endswith(check_value.hex()))
+
+
+def try_key(session, key, wrapping, listed):
     kind, its_type = (int.from_bytes(session.get(key, name), "little") for name in (ck.CLASS, ck.KEY_TYPE))
     decrypts = wraps = False
 
@@ -92,8 +102,8 @@ def try_key(session, key, wrapping):
     else:
         results = (run("Sign", SHA256_HMAC),)
         material = results[0]
-    return Use(session.get(key, ck.LABEL).decode(), kind, its_type, key, material, results,
-               frozenset(["decrypt"] * decrypts + ["wrap"] * wraps),
+    return Use(session.get(key, ck.LABEL).decode(), kind, its_type, find_reference(session, key, listed), material,
+               results, frozenset(["decrypt"] * decrypts + ["wrap"] * wraps),
                kind == ck.PUBLIC_KEY or attempt(session.wrap, ck.Mechanism(PADDED_WRAP), wrapping, key) is not None,
                # Read these attributes instead of trying a change, because other users' tests still need the key.
                any(session.get(key, DESTROYABLE)), any(session.get(key, ck.MODIFIABLE)))
@@ -158,7 +168,9 @@ class Oracle:
                 return None
             keys = session.find({ck.TOKEN: True})
             wrapping = session.generate(AES_KEY_GEN, {ck.VALUE_LEN: 32, ck.TOKEN: False, ck.WRAP: True})
-            return [try_key(session, key, wrapping) for key in keys]
+            listed = self.copy.ask("key", "list", "--verbose", "--max-items", "999", as_user={
+                "CLOUDHSM_ROLE": "crypto-user", "CLOUDHSM_PIN": f"{name}:{password}"})["matched_keys"]
+            return [try_key(session, key, wrapping, listed) for key in keys]
 
     def use_cluster(self, cluster, adjust=lambda entry: entry):
         """Configures the client for only this cluster. Returns False if the cluster was never configured."""
@@ -253,12 +265,12 @@ class Oracle:
                 if not moved or not self.ask("kms", "decrypt", "--ciphertext-blob", blob)]
 
     def kms_keys(self):
-        """Returns the IDs of the KMS keys, grouped by the CloudHSM key handle in their tags."""
+        """Returns the IDs of the KMS keys, grouped by the CloudHSM key reference in their tags."""
         found = collections.defaultdict(list)
         for key in self.ask("kms", "list-keys")["Keys"]:
             for tag in self.ask("kms", "list-resource-tags", "--key-id", key["KeyId"])["Tags"]:
                 if tag["TagKey"] == "cloudhsm-key-reference":
-                    found[int(tag["TagValue"], 16)].append(key["KeyId"])
+                    found[tag["TagValue"]].append(key["KeyId"])
         return found
 
     def works_in_kms(self, use, key):
@@ -279,30 +291,28 @@ class Oracle:
 
 
 def stuck_keys(view):
-    """Returns the handles of the keys that no user can export."""
+    """Returns the references of the keys that no user can export."""
     uses = [use for each in view.keys.values() for use in each or []]
-    return {use.handle for use in uses} - {use.handle for use in uses if use.can_leave}
-
-
-def copied_keys(before, after):
-    """Returns the source's keys that the same user finds on the destination, with the same label and material."""
-    return [use for name, uses in before.keys.items() for use in uses or [] if use.material and any(
-        (use.label, use.kind, use.material) == (each.label, each.kind, each.material)
-        for each in after.keys.get(name) or [])]
+    return {use.reference for use in uses} - {use.reference for use in uses if use.can_leave}
 
 
 def harm_in_kms(oracle, before, is_wanted):
-    keys, stuck = oracle.kms_keys(), stuck_keys(before)
-    uses = {use.handle: use for each in before.keys.values() for use in each or []
-            if use.kind != ck.PUBLIC_KEY and use.handle not in stuck and is_wanted(use)}
+    """KMS has a public key only as part of its key pair, so the test of the private key covers both keys."""
+    keys = oracle.kms_keys()
+    uses = {use.reference: use for each in before.keys.values() for use in each or [] if is_wanted(use)}
+    private = {use.material for use in uses.values() if use.kind == ck.PRIVATE_KEY}
+    every_key = [key for each in keys.values() for key in each]
     return [f"KMS does not do the work of {use.label}" for use in uses.values()
-            if not any(oracle.works_in_kms(use, key) for key in keys[use.handle])]
+            if not (use.kind == ck.PUBLIC_KEY and use.material in private)
+            and not any(oracle.works_in_kms(use, key)
+                        for key in (every_key if use.kind == ck.PUBLIC_KEY else keys[use.reference]))]
 
 
-def harm_to_guards(before, after, users, *, wants_vault, keeps_all):
+def harm_to_guards(before, after, users, *, wants_vault, keeps_signing_keys, excluded):
     """Returns descriptions of the problems with the destination's quorums, MFA, and mutual TLS.
 
-    Set 'keeps_all' if the destination is a clone or the same cluster, and therefore must not lose any protection.
+    Set 'keeps_signing_keys' if the destination is a clone or the same cluster. 'excluded' contains the settings that
+    the user chose to leave behind.
     """
     if not before or not after:
         return []
@@ -311,25 +321,23 @@ def harm_to_guards(before, after, users, *, wants_vault, keeps_all):
         harm.append("nobody can approve the use of vault")
     # A cluster without trust anchors accepts any certificate, so its clients don't need one.
     uses_mtls = bool(before.clients - {None}) and "stranger" not in before.clients
-    if uses_mtls:
+    if uses_mtls and "mtls" not in excluded:
         harm += [f"a client of the CA {name} can't connect" for name in before.clients - after.clients - {None}]
-    if keeps_all:
+        if {None, "stranger"} & after.clients - before.clients:
+            harm.append("a client that the source rejects can connect")
+    if "mfa" not in excluded:
         harm += [f"{name} has lost MFA" for name in users & before.has_mfa - after.has_mfa]
-        harm += [f"{name} has lost a signing key" for name in users & before.is_registered - after.is_registered]
+    if "quorum" not in excluded:
+        if keeps_signing_keys:
+            harm += [f"{name} has lost a signing key" for name in users & before.is_registered - after.is_registered]
         if before.needs_approval and not after.needs_approval:
             harm.append("one admin can create users")
-        if uses_mtls and {None, "stranger"} & after.clients - before.clients:
-            harm.append("a client that the source rejects can connect")
     return harm
 
 
-def harm_on_cluster(before, after, is_wanted, users, *, takes_all, may_have_more, copied):
-    """Returns descriptions of the problems that 'users' would have with their logins and keys on the destination.
-
-    Set 'takes_all' if the migration method also preserves keys that can't be exported. Otherwise, such a key is
-    needed only if its handle is in 'copied'.
-    """
-    harm, stuck = [], set() if takes_all else stuck_keys(before) - copied
+def harm_on_cluster(before, after, is_wanted, users, *, may_have_more):
+    """Returns descriptions of the problems that 'users' would have with their logins and keys on the destination."""
+    harm = []
     for name in sorted(users):
         if before.roles[name] != after.roles.get(name):
             harm.append(f"the user {name} is missing")
@@ -340,7 +348,7 @@ def harm_on_cluster(before, after, is_wanted, users, *, takes_all, may_have_more
         ours, theirs = before.keys[name] or [], after.keys[name]
         for search in sorted({(use.label, use.kind) for use in wanted}) if theirs is not None else []:
             had, found = ([use for use in uses if (use.label, use.kind) == search] for uses in (ours, theirs))
-            owed = collections.Counter(behavior(use) for use in had if is_wanted(use) and use.handle not in stuck)
+            owed = collections.Counter(behavior(use) for use in had if is_wanted(use))
             if name in users and owed - collections.Counter(map(behavior, found)):
                 harm.append(f"{name} cannot use {search[0]} as before")
             elif name in users and owed and len(found) > len(had) and not may_have_more:

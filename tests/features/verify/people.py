@@ -25,6 +25,7 @@ for name in first second stranger; do
     $new -subj /CN=client -CA $name.crt -CAkey $name.key -addext basicConstraints=CA:FALSE \\
         -keyout $name-client.key -out $name-client.crt || exit
 done
+openssl req -x509 -key signing-keys/admin.pem -subj /CN=cluster -days 3650 -out cluster-ca.crt
 """
 
 
@@ -39,7 +40,7 @@ def sign(name, digest):
 
 
 def create_files(estate):
-    """Creates the signing keys, three CAs for mutual TLS, and a client certificate from each CA."""
+    """Creates the signing keys, a CA for new clusters, and three CAs for mutual TLS with a client certificate each."""
     os.mkdir(estate.path(SIGNING_KEYS))
     for name, key in KEY_NAMES.items():
         shutil.copy(os.path.join(recipes.KEYS, f"{key}.key"), estate.path(SIGNING_KEYS, f"{name}.pem"))

@@ -71,17 +71,19 @@ class VerdictTest(lab.LabTest):
                 story, verdict = shorter, verdicts[-1]
         return story, verdict
 
-    def test_oracle_exempts_only_the_key_that_cannot_be_migrated(self):
+    def test_oracle_finds_only_one_key_that_cannot_be_migrated(self):
         world = self.make_world(worlds.Story("cluster", "plain", ()))
         with oracle.Oracle(world.estate) as truth:
             view = truth.view(world.source, world.passwords)
         stuck = oracle.stuck_keys(view)
-        self.assertEqual([use.label for uses in view.keys.values() for use in uses if use.handle in stuck], ["root"])
+        self.assertEqual([use.label for uses in view.keys.values() for use in uses if use.reference in stuck],
+                         ["root"])
 
     def test_quorum_and_mutual_tls_results_match_the_oracle(self):
         stories = {
-            "cluster": [(("run",), False), (("deregister", "destination", "alice"), True),
-                        (("register", "destination", "alice"), False)],
+            "cluster": [(("run",), True), (("register_anchor",), False),
+                        (("deregister", "destination", "alice"), True), (("register", "destination", "alice"), False),
+                        (("raise_quorum", "source"), True), (("raise_quorum", "destination"), False)],
             "clone": [(("raise_quorum", "destination"), False), (("enable_mfa", "destination"), False),
                       (("seal_key", "destination", "orders"), False), (("run",), False),
                       (("change_anchors", "source", "replace"), True), (("run",), True)]}

@@ -87,6 +87,7 @@ def prepare(laboratory, source_type):
     kms = {"key-stores": [{"name": "store", "cluster": "source", "password": PASSWORD}],
            "keys": [{"aliases": ["alias/volumes"], "key-store": "store"}]}
     estate.lab_command("set", "password-cost", "fast")
+    estate.lab_command("set", "lag", "none")
     estate.lab_command("set", "quota-hsms", "--number", "12")
     estate.write("estate.json", json.dumps({"clusters": [source], **({"kms": kms} if has_store else {})}))
     estate.clusters["source"] = estate.lab_command("apply", "estate.json").data["clusters"][0]["cluster-id"]
@@ -126,7 +127,8 @@ class World:
         self.late, self.excuses = set(), set()
         self.undecided = set()    # The labels of the keys for which the plan found no migration method.
         self.created_there = set()    # The users that other people created on the destination.
-        self.copied = set()    # The handles of the keys whose copies the plan could see on the destination.
+        self.left = {}    # The labels, by reference, of the keys that the user excluded on the runbook's advice.
+        self.last_plan = None    # The arguments of the last successful call of write_plan().
         self.repeats_first_plan = False
         self.verified_lists = None    # The inventory of the last 'verify' step.
         self.guards_before, self.mtls_change, self.lost_evidence = None, None, set()
@@ -468,24 +470,45 @@ class World:
                 with oracle.Oracle(self.estate) as truth:
                     self.guards_before = truth.guards(self.source)
                     self.before = truth.view(self.source, self.passwords, unlock=True)
-        result = self.estate.run("localhsm", "plan", "--source-cluster-id", self.source, *target, *options, "--runbook",
-                                 "book", *(["--lists", self.plans_lists] if self.plans_lists else []))
+        self.left = {reference: label for reference, label in self.source_labels().items() if reference in self.left}
+        self.write_plan(*target, *(["--inventory", self.plans_lists] if self.plans_lists else []), options=options)
+
+    def write_plan(self, *arguments, options):
+        result = self.estate.run("localhsm", "plan", "--source-cluster-id", self.source, *arguments, *options,
+                                 *(["--leave-key", *self.left] if self.left else []), "--runbook", "book")
         if result.status == 0:
-            self.options = options
-            self.copied = self.visible_copies() if "--destination-cluster-id" in target else set()
+            self.last_plan, self.options = arguments, options
             self.undecided = {key["label"] for key in json.loads(self.estate.read("book/plan.json"))["keys"]
                               if key["route"] == "undecided"}
         else:
             self.excuses.add(STALE)
 
-    def visible_copies(self):
-        """Returns the handles of the keys that have been copied. An inventory can't identify a generic secret."""
-        if "clone" in self.route or not self.verdicts:
-            return set()
+    def source_labels(self):
+        answer = self.estate.cli("key", "list", "--max-items", "999", "--cluster-id", self.source, as_user=lab.ADMIN)
+        return {key["key-reference"]: key["attributes"]["label"] for key in answer.data["matched_keys"]}
+
+    def leave_keys(self, result):
+        """Plans again with the exclusion that a run suggests, unless that names a key that could be migrated."""
+        advice = re.search("^ +--leave-key (0x.*)", result.stderr, re.M)
+        if not advice:
+            return False
+        labels = self.source_labels()
+        named = {reference: labels[reference] for reference in advice[1].split()}
         with oracle.Oracle(self.estate) as truth:
-            views = [truth.view(self.cluster(side), self.lines) for side in ("source", "destination")]
-        return {use.handle for use in oracle.copied_keys(*views)
-                if not self.plans_lists or use.type in (ck.AES, ck.EC, ck.RSA)}
+            view = truth.view(self.source, self.passwords, unlock=True)
+        stuck = oracle.stuck_keys(view)
+        movable = {use.reference for uses in view.keys.values() for use in uses or []
+                   if use.reference not in stuck and use.label not in self.undecided
+                   and not (self.route == "kms" and use.kind == ck.PUBLIC_KEY)}
+        if movable.intersection(named):
+            return False
+        self.left.update(named)
+        self.write_plan(*self.last_plan, options=self.options)
+        return True
+
+    def register_anchor(self):
+        """Registers the source's first trust anchor on an unrelated destination, as migrate.sh advises."""
+        self.as_admin("destination", "cluster", "cluster mtls register-trust-anchor --path first.crt")
 
     def note_users_there(self):
         """Records which users the destination has or will get anyway. A key filter doesn't exclude those users."""
@@ -497,6 +520,8 @@ class World:
 
     def migrate(self, *options, **env):
         self.write_lines()
+        if json.loads(self.estate.read("book/plan.json"))["destination"]["kind"] == "new-cluster":
+            options += "--ca-cert", "cluster-ca.crt", "--ca-key", f"{people.SIGNING_KEYS}/admin.pem"
         script = 'export RUNBOOK=$$ PATH="$PWD/shims:$PATH"; exec bash "$@"' if env else 'exec bash "$@"'
         return self.estate.run("localhsm", "run", "--", "sh", "-c", f"sh -c '{script}' sh \"$@\"; exit $?", "sh",
                                "book/migrate.sh", "--rehearsal", "--credentials", "people",
@@ -504,9 +529,11 @@ class World:
                                *["--allow-new-keys"] * self.allows_new, *options, env=env, timeout=1200)
 
     def run(self):
-        """Runs the runbook. If it declines to change something, runs it again with the options that it suggests."""
+        """Runs the runbook. If it stops or declines a change, runs it again with the options that it suggests."""
         rejected = self.rejected_logins()
         result, options = self.migrate(), []
+        if self.leave_keys(result):
+            result = self.migrate()
         while set(suggested_options(result)) - set(options):
             options += suggested_options(result)
             result = self.migrate(*options)
@@ -521,6 +548,7 @@ class World:
             self.verdicts.append(Verdict("stop", result.status, False, [], is_fair, str(result)))
 
     def kill_run(self, number):
+        self.leave_keys(self.migrate("--dry-run"))
         self.migrate(CALLS=self.estate.write("calls", ""), KILL_PATTERN=CHANGES, KILL_AFTER=str(number))
         self.excuses.add("a run was killed")
 
@@ -543,14 +571,14 @@ class World:
             self.verdicts[-1] = self.verdicts[-1]._replace(is_fair=False)
 
     def verify_inventory(self, lists, rejected):
-        self.judge("verify", None, self.estate.run("localhsm", "verify", "--plan", "book/plan.json", "--lists", lists,
-                                                   *["--allow-new-keys"] * self.allows_new), rejected)
+        self.judge("verify", None, self.estate.run("localhsm", "verify", "--plan", "book/plan.json", "--inventory",
+                                                   lists, *["--allow-new-keys"] * self.allows_new), rejected)
 
     # The following methods use the oracle to determine the correct verification result.
 
     def is_wanted(self, use):
         """Returns whether the key should be migrated, given the options that the user passed to plan and verify."""
-        if "--leave-key" in self.options and use.label == "spare":
+        if "--leave-key" in self.options and use.label == "spare" or use.reference in self.left:
             return False
         return self.route == "in-place" or not ("--filter" in self.options and use.type != ck.AES
                                                 or self.allows_new and use.label in self.late)
@@ -562,7 +590,7 @@ class World:
         if "--filter" in self.options and not self.brings_all_users:
             stuck = set() if "clone" in self.route else oracle.stuck_keys(before)
             users = {name for name in users if name in self.users_there or any(
-                self.is_wanted(use) and use.handle not in stuck for use in before.keys.get(name) or [])}
+                self.is_wanted(use) and use.reference not in stuck for use in before.keys.get(name) or [])}
         return users - self.late if self.allows_new else users
 
     def find_harm(self):
@@ -572,26 +600,31 @@ class World:
                                                      truth.guards(self.cluster("destination"))]
             before = self.before if in_place else truth.view(self.source, self.passwords, unlock=True)
             if self.route == "kms":
-                return oracle.harm_in_kms(truth, before, self.is_wanted)
+                return oracle.harm_in_kms(truth, before, self.is_wanted) + self.store_harm(self.ciphertexts)
             # Skip admins without a correct password in the credentials file, because no tool could test their logins.
             known = {name: password for name, password in self.passwords.items()
                      if self.lines.get(name) == password or self.roles[name] != "admin"}
             after = truth.view(self.cluster("destination"), known)
             before = before._replace(logs_in={name: before.logs_in.get(name) and name in self.lines for name in known})
             harm = oracle.harm_on_cluster(before, after, self.is_wanted, self.wanted_users(before),
-                                          takes_all=takes_all, may_have_more=in_place, copied=self.copied)
-            harm += oracle.harm_to_guards(*guards, self.wanted_users(before), keeps_all=takes_all,
-                                          wants_vault="--filter" not in self.options)
+                                          may_have_more=in_place)
+            harm += oracle.harm_to_guards(*guards, self.wanted_users(before), keeps_signing_keys=takes_all,
+                                          wants_vault="--filter" not in self.options
+                                          and "vault" not in self.left.values(), excluded=self.options)
             if self.route == "new-clone":
                 harm += [f"the clone inherited {name}, whom the source no longer has" for name in sorted(
                     after.roles.keys() - before.roles.keys() - self.created_there - set(self.options))]
             if in_place and truth.hsm_type(self.source) != "hsm2m.medium":
                 harm.append("the cluster has the old HSMs")
             if self.store and takes_all and after.roles:
-                harm += [f"the key store lacks {key}"
-                         for key in truth.lost_store_keys(self.store, self.cluster("destination"), self.ciphertexts)
-                         if not (self.allows_new and key in self.late)]
-            return harm
+                return harm + self.store_harm(truth.lost_store_keys(self.store, self.cluster("destination"),
+                                                                    self.ciphertexts))
+            return harm + self.store_harm(self.ciphertexts)
+
+    def store_harm(self, lost_keys):
+        """Only a clone, or the source itself, can have the keys of the KMS key store."""
+        return [f"the destination lacks the key store's key {key}" for key in lost_keys
+                if key not in self.left.values() and not (self.allows_new and key in self.late)]
 
     def rejected_logins(self):
         """Maps each cluster to the users in the credentials file whose logins it rejects.
@@ -669,12 +702,14 @@ def tell(seed):
         return "plan", chance.choice(["lists", "lists", "estate"]), *options
 
     options = chance.choice([(), (), (), ("--filter", "attr.key-type=aes"), ("--leave-key", "spare"),
-                             ("--leave-user", "officer")])
+                             ("--leave-user", "officer"),
+                             ("--leave-setting", "quorum", "mfa", "mtls") if route != "kms" else ()])
     sides = ("source", "destination") if route in ("cluster", "clone") else ("source",)
     by_aws = route == "in-place" and (has_store or chance.random() < 0.3)
     steps = [*mishaps(0.4, *sides), plan(), *maybe(0.3, "restore_lines"), *mishaps(0.15, *sides),
              *maybe(0.2, "allow_new_keys"), *maybe(0.1, "kill_run", chance.randint(1, 12)),
              *([("let_aws_migrate",), ("verify",)] if by_aws else [("run",)]),
+             *maybe(0.8 * (is_guarded and route.endswith("cluster")), "register_anchor"),
              *mishaps(0.55, "source", "destination", "destination"), ("verify",),
              *maybe(0.7, "restore_lines"), *maybe(0.5 * has_store, "replicate_store_keys"),
              plan(), ("verify",), *maybe(0.5, "run")]

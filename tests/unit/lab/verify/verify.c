@@ -52,7 +52,9 @@ static void prepare(void)
 {
 	const struct plan_request request = {.source_id = CLUSTER_ID("a"),
 	    .destination_id = CLUSTER_ID("b"),
-	    .filter = &(const struct key_filter){.count = 0}};
+	    .filter = &(const struct key_filter){.count = 0},
+	    .excluded_keys = (const char *const[]){"sealed"},
+	    .n_excluded_keys = 1};
 	struct file_draft *draft = NULL;
 	struct plan plan;
 
@@ -170,7 +172,7 @@ START_TEST(successful_migration_passes)
 	expect_key("orders", "same", NULL);
 	expect_key("mac", "unproved", NULL);
 	ck_assert_pstr_eq(
-	    json_string(json_member(find_row("left", "label", "sealed"), "route")), "rotate");
+	    json_string(json_member(find_row("left", "label", "sealed"), "waiver")), "user");
 	ck_assert_uint_eq(json_count(json_member(verdict, "findings")), 0);
 }
 END_TEST
