@@ -66,7 +66,7 @@ subdir('interop')
 test_env = base_env + {'LOCALHSM_TEST_EVP': evp.full_path()}
 # A test that uses test_env must list these targets in `depends`, so that `meson test` builds them first. The
 # test checks/depends enforces this.
-tested = [programs, evp]
+tested = [programs, clean_machine, evp]
 # A test that can also run without the PKCS #11 library uses these instead of pkcs11_module.
 optional_pkcs11 = p11_kit.found() ? [pkcs11_module] : []
 optional_pkcs11_env = p11_kit.found() ? {'LOCALHSM_TEST_PKCS11': pkcs11_module.full_path()} : {}

@@ -118,9 +118,9 @@ static int load(struct command_context *context, const struct scratch *scratch,
 
 	if (rc == 0)
 		rc = host_open_estate(&app->host, false, err);
-	if (rc != 0 || ((fresh->is_copy || fresh->has_users_client) &&
-			   (fresh->keeps_client ||
-			       config_state_at(app->host.home.client) == CONFIG_CONFIGURED)))
+	if (rc != 0 ||
+	    (fresh->is_copy && (fresh->keeps_client ||
+				   config_state_at(app->host.home.client) == CONFIG_CONFIGURED)))
 		return rc;
 	return client_host_configure(context, app, &is_configured, err);
 }
@@ -275,7 +275,7 @@ int run_make_estate(struct command_context *context, const struct scratch *scrat
 	int rc;
 
 	find_own_group(&app->host, &group);
-	rc = choose_home(&app->host, scratch, contents->is_copy || contents->has_users_client, err);
+	rc = choose_home(&app->host, scratch, contents->is_copy, err);
 	if (rc == 0 && (contents->snapshot || contents->is_copy))
 		rc = load(context, scratch, contents, err);
 	if (rc == 0)

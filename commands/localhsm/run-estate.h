@@ -42,7 +42,6 @@ struct fresh_contents {
 	/* True to leave the copy of the client configuration as it is, even if it has no cluster.
 	 */
 	bool keeps_client;
-	bool has_users_client;
 };
 
 /*

@@ -247,7 +247,8 @@ static void append_proxy_settings(struct bytes *text, const struct server_addres
 /*
  * Older versions of the AWS CLI and boto3 ignore the AWS_ENDPOINT_URL variables, but read an
  * endpoint table. The evaluating shell writes that table, because this process might be in a
- * container, and only that shell knows where its other AWS services are.
+ * container, and only that shell knows where its other AWS services are. As in append_bypass(), no
+ * word may be a file name pattern.
  */
 static void append_table_settings(struct bytes *text, const char *url)
 {
@@ -255,11 +256,13 @@ static void append_table_settings(struct bytes *text, const char *url)
 	    "export AWS_STS_REGIONAL_ENDPOINTS=regional "
 	    "AWS_S3_US_EAST_1_REGIONAL_ENDPOINT=regional\n"
 	    "export AWS_DATA_PATH=\"$(other=${AWS_ENDPOINT_URL:-%s}; "
+	    "host=${other#http}; host=${host#s}; host=${host#://}; "
 	    "data=$(mktemp -d -t localhsm-endpoints.XXXXXX) && printf '",
 	    url);
-	run_append_endpoint_table(text, url, "%s", "%s");
+	run_append_endpoint_table(
+	    text, &(struct run_endpoints){.url = url, .other_host = "%s", .other_protocol = "%s"});
 	bytes_append_text(text,
-	    "' \"${other#*://}\" \"${other%%://*}\" >\"$data/endpoints.json\" && "
+	    "' \"$host\" \"${other%\"://$host\"}\" >\"$data/endpoints.json\" && "
 	    "printf %s \"$data\")${AWS_DATA_PATH:+:$AWS_DATA_PATH}\"\n");
 }
 

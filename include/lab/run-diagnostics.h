@@ -71,10 +71,5 @@ void run_append_wrong_region(const char *trial, struct bytes *out);
  * loaded a library of another version. The message names both versions.
  */
 MUST_CHECK int run_check_versions(const char *trial, struct error *err);
-/* A trial's summary writes one line to this file for each DIAGNOSTIC_MISMATCH. */
-#define MISMATCHES_FILE "mismatches"
-/* Passes each line of the MISMATCHES_FILE in 'directory' to 'warn'. */
-void run_relay_mismatches(
-    const char *directory, void (*warn)(void *context, const char *text), void *context);
 
 #endif

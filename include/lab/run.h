@@ -82,13 +82,18 @@ struct run_redirection {
  */
 const char *run_users_endpoint(const struct run_variables *variables);
 
+struct run_endpoints {
+	const char *url; /* localhsm's endpoint, which serves KMS and CloudHSM in every Region. */
+	bool serves_sts;
+	const char *other_host,
+	    *other_protocol; /* For all other services. The host can have a port. */
+};
+
 /*
  * Appends the contents of an endpoints.json file for AWS_DATA_PATH, which every version of the AWS
- * CLI and boto3 reads. In every Region, the table sends localhsm's services to 'url', and all other
- * services to 'other_host', which can include a port. The table adds no spaces or line breaks.
+ * CLI and boto3 reads. The text is one line, in which no word is a file name pattern of the shell.
  */
-void run_append_endpoint_table(
-    struct bytes *table, const char *url, const char *other_host, const char *other_protocol);
+void run_append_endpoint_table(struct bytes *table, const struct run_endpoints *endpoints);
 
 /*
  * Points the AWS CLI and SDKs at the local endpoint, and replaces the user's credentials with dummy

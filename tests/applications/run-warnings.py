@@ -6,7 +6,7 @@ import re
 import sys
 
 import lab
-from run_case import PRELUDE, RunCase
+from run_case import LOAD, PRELUDE, RunCase
 
 HELPERS = PRELUDE + """
 def encrypt(key, where=None):
@@ -180,15 +180,23 @@ for _ in range(60): batch.append(aes({})); encrypt(batch[-1])
 for each in batch: session.call("C_DestroyObject", each)
 """))
 
-    def test_a_library_from_another_version_is_reported_without_failing(self):
-        said = self.summary("", "--fail-on", "warning", status=0, prefix=["env", "LOCALHSM_RUN_VERSION=99.0.0"])
-        self.assertRegex(said, r"^localhsm run: \S+ loaded a library \(PKCS #11\) from localhsm \d\S+, but was "
-                               r"started by localhsm 99.0.0.*\n$")
+    def test_a_library_from_another_version_fails_the_run(self):
+        for options, status in ((), 0), (("--fail-on", "never"), 0), ((), 3):
+            done = self.estate.run("localhsm", "run", "--network", *options, "--", "env", "LOCALHSM_RUN_VERSION=99.0.0",
+                                   *self.application("", status))
+            self.assertEqual(125, done.status, done)
+            self.assertRegex(done.stderr, r"^localhsm run: \S+ loaded a library \(PKCS #11\) from localhsm \d\S+, but "
+                                          r"was started by localhsm 99.0.0.*\n$")
 
-    def test_the_drill_reports_a_library_from_another_version_once(self):
+    def test_a_library_from_another_version_stops_the_drill(self):
         done = self.estate.run("localhsm", "drill", "--", "env", "LOCALHSM_RUN_VERSION=99.0.0",
                                *self.application("", 0, PRELUDE))
-        self.assertEqual((0, 1), (done.status, done.stderr.count("started by localhsm 99.0.0")), done)
+        self.assertEqual((1, 1), (done.status, (done.stdout + done.stderr).count("started by localhsm 99.0.0")), done)
+
+    def test_a_search_before_the_login_is_doubtful_unless_it_is_repeated_afterward(self):
+        early = "session = module.open(); session.find({})\n"
+        self.assertIn("[doubtful-request]", self.summary(early, status=0, prelude=LOAD))
+        self.assertEqual("", self.summary(early + "session.login(PIN); session.find({})", status=0, prelude=LOAD))
 
     def test_closing_the_last_session_gets_its_own_advice(self):
         said = self.summary("""

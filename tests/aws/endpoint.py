@@ -8,7 +8,6 @@ import os
 import select
 import signal
 import socket
-import subprocess
 import time
 import unittest
 
@@ -241,13 +240,6 @@ class ServerTest(EndpointTest):
             self.assertNotEqual(0, done.status)
             self.assertRegex(done.stderr, r"needs libmicrohttpd: .*/libmicrohttpd.so.12: .*\. Install it")
         self.assertFalse(os.path.exists(self.estate.path("ran")))
-
-    def test_print_env_sets_the_endpoint_url_and_alias(self):
-        shown = self.estate.run("localhsm", "serve", "--print-env", "--port", str(self.port), check=True).stdout
-        script = shown + 'echo "$AWS_ENDPOINT_URL_KMS"; alias awsl'
-        said = subprocess.run(["bash", "-c", script], check=True, capture_output=True, encoding="utf-8",
-                              env={"PATH": os.environ["PATH"]}).stdout
-        self.assertEqual(f"{self.url}\nalias awsl='aws --endpoint-url {self.url}'\n", said)
 
 
 class RetentionTest(EndpointTest):

@@ -6,9 +6,11 @@ The tests connect only to loopback addresses and to addresses in their own netwo
 
 import contextlib
 import datetime
+import grp
 import http.client
 import json
 import os
+import pwd
 import select
 import shutil
 import signal
@@ -26,7 +28,9 @@ from botocore import auth
 from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 
+import sanitizers
 from lab import Lab
+from namespaces import IS_REAL_ROOT
 
 SECRET = "wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY"
 VARIABLE = "LOCALHSM_SECRET_ACCESS_KEY"
@@ -46,6 +50,16 @@ for secret in sys.argv[2:]:
         print(kms.create_key()["KeyMetadata"]["KeyState"])
     except botocore.exceptions.ClientError as error:
         print(error.response["Error"]["Code"])
+"""
+
+# This script calls CreateKey at a host and port, and prints the response. With a third argument, it closes its socket
+# instead of waiting for the response.
+RAW_CLIENT = r"""
+import socket, sys
+with socket.create_connection((sys.argv[1], int(sys.argv[2]))) as end:
+    end.sendall(b"POST / HTTP/1.0\r\nX-Amz-Target: TrentService.CreateKey\r\nContent-Length: 2\r\n"
+                b"Authorization: AWS4-HMAC-SHA256 Credential=a/20260101/us-east-1/kms/aws4_request\r\n\r\n{}")
+    print("" if sys.argv[3:] else end.makefile().read())
 """
 
 
@@ -190,6 +204,47 @@ class StartTest(unittest.TestCase):
         url = self.serve()
         for address in url, url.replace("127.0.0.1", "[::1]"):
             self.assertEqual((200, '{"status":"ok"}\n'), fetch(address + "/health"))
+
+    def create_key_as(self, user, host, url, *more):
+        return subprocess.run(["setpriv", f"--reuid={user}", "--regid=4321", "--clear-groups", sys.executable, "-Ic",
+                               RAW_CLIENT, host, url.rpartition(":")[2], *more],
+                              check=True, capture_output=True, encoding="utf-8", cwd="/").stdout
+
+    @unittest.skipUnless(IS_REAL_ROOT, "it needs root")
+    def test_only_the_users_of_the_estate_are_answered(self):
+        url, member = self.serve(), pwd.getpwuid(1)
+        for host in ["127.0.0.1", "::1", "::ffff:127.0.0.1"] if has_ipv6() else ["127.0.0.1"]:
+            self.assertIn("KeyMetadata", self.create_key_as(0, host, url))
+            self.assertRegex(self.create_key_as(1, host, url), "AccessDeniedException.*--secret-file or --no-auth")
+        self.assertIn("KeyMetadata", self.create_key_as(1, "127.0.0.1", self.serve("--no-auth")))
+        self.estate.lab_command("set", "access", "--group", grp.getgrgid(member.pw_gid).gr_name)
+        self.assertIn("KeyMetadata", self.create_key_as(1, "127.0.0.1", url))
+        self.assertIn("AccessDeniedException", self.create_key_as(1234, "127.0.0.1", url))
+        os.chown(self.estate.home, 1234, -1)
+        self.assertIn("KeyMetadata", self.create_key_as(1234, "127.0.0.1", url))
+
+    @unittest.skipUnless(IS_REAL_ROOT, "it needs root")
+    def test_a_closed_socket_does_not_count_as_a_socket_of_root(self):
+        server = self.start()
+        url = server.stdout.readline().strip()
+        server.send_signal(signal.SIGSTOP)
+        try:
+            self.create_key_as(1, "127.0.0.1", url, "close")
+        finally:
+            server.send_signal(signal.SIGCONT)
+        self.create_key_as(0, "127.0.0.1", url)
+        self.assertEqual(1, len(self.estate.lab_command("kms", "list-keys").answer["Keys"]))
+
+    def test_the_server_does_not_start_if_the_kernel_cannot_identify_clients(self):
+        done = self.estate.run("strace", "-o", os.devnull, "-e", "inject=sendto:error=ENOENT", "localhsm", "serve",
+                               "--port", "0", env=sanitizers.for_strace(), timeout=60)
+        self.assertEqual(1, done.status, done)
+        self.assertRegex(done.stderr, "doesn't identify.*--secret-file.*--no-auth")
+
+    def test_a_secret_file_has_no_mark_and_no_outer_blank(self):
+        for content, text in ("\ufeffsecret\r\n", "byte order mark"), (" secret", "blank"), ("secret\t\n", "blank"):
+            self.fails(text, "--secret-file", self.estate.write("secret", content))
+        self.assertIn("http://", self.serve("--secret-file", self.estate.write("secret", "a secret\r\n")))
 
     def test_each_address_is_printed(self):
         server = self.start("--listen", "127.0.0.2", "--listen", "127.0.0.3:0")

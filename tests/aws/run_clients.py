@@ -144,6 +144,20 @@ class ClientsTest(EndpointTest):
                 done = self.estate.run(shell, "-c", script, env=dict(zip(("no_proxy", "NO_PROXY"), before)), check=True)
                 self.assertEqual(after, [set(line.split(",")) for line in done.stdout.splitlines()], shell)
 
+    def test_print_env_redirects_every_version_of_boto3(self):
+        self.estate.write("targets.py", "import boto3\nfor name in 'kms', 'cloudhsmv2', 'sts', 's3':\n"
+                                        "    print(boto3.client(name).meta.endpoint_url)")
+        for shell, way, listen, other in (
+                ("bash", "shopt -s failglob; eval $(cat settings)", "127.0.0.1:81", "https://moto.test:5000"),
+                ("dash", 'eval "$(cat settings)"', "[::1]:82", None),
+                ("zsh", 'eval "$(cat settings)"', "127.0.0.1:83", "http://s3.test")):
+            if not shutil.which(shell):
+                continue
+            self.estate.shell(f"localhsm serve --print-env --listen '{listen}' >settings")
+            done = self.estate.run(shell, "-euc", f"{way}; {sys.executable} targets.py", check=True,
+                                   env={"AWS_ENDPOINT_URL": other, "AWS_CONFIG_FILE": os.devnull})
+            self.assertEqual([f"http://{listen}"] * 2 + [other or f"http://{listen}"] * 2, done.stdout.split(), shell)
+
     def test_print_env_can_be_read_by_lines(self):
         ours = {"127.0.0.1", "localhost"}
         self.estate.shell("localhsm serve --print-env >settings")
@@ -269,7 +283,7 @@ class OtherServicesTest(EndpointTest):
         show = 'eval "$(localhsm serve --print-env)"; echo $AWS_REGION $AWS_DEFAULT_REGION $AWS_ENDPOINT_URL'
         done = self.estate.shell(show)
         self.assertEqual("us-east-1 us-east-1 http://127.0.0.1:4577\n", done.stdout)
-        self.assertIn("Older clients ignore AWS_ENDPOINT_URL", done.stderr)
+        self.assertIn("JavaScript 2 ignore these settings", done.stderr)
         done = self.estate.shell(show, env={"AWS_REGION": "eu-west-1", "AWS_ENDPOINT_URL": "mine"})
         self.assertEqual("eu-west-1 eu-west-1 mine\n", done.stdout)
 

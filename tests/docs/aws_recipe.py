@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the AWS recipe of docs/parity.md under 'localhsm run --strict --lag short', beside a cluster that must survive.
+"""Runs the AWS recipe of docs/parity.md under 'localhsm run --strict --fresh', beside a cluster that must survive.
 
 Each block runs in a new shell. The AWS CLI is the substitute in tests/lib/bin, because Debian 12's has no --mode.
 """
@@ -62,7 +62,7 @@ class RecipeTest(LabTest):
 
     def follow(self, commands):
         """Runs the commands, and checks that the other cluster is unchanged. Returns the new clusters and backups."""
-        self.estate.lab_command("run", "--strict", "--lag", "short", "--", "bash", "-c", SESSION, "bash", commands,
+        self.estate.lab_command("run", "--strict", "--fresh", "--", "bash", "-c", SESSION, "bash", commands,
                                 env={"MODULE": os.environ["LOCALHSM_TEST_PKCS11"]}, timeout=600)
         self.assertFalse(os.path.exists(self.estate.path("waited")), "a block waited for a state that can't come")
         created = []

@@ -2,6 +2,11 @@
 
 supervise = [python, '-IS', meson.current_source_dir() / 'supervise.py']
 
+# On a machine that has AWS's client or configuration, supervise.py gives the tests this variant of localhsm.
+clean_machine = executable('localhsm', 'clean-machine.c', mains['localhsm'], c_args: version + ['-DPROGRAM=localhsm'],
+  link_with: [tables['localhsm'], cli] + engine, dependencies: [portable['crypto'], fast_linker],
+  link_args: '-Wl,--wrap=run_has_real_sdk,--wrap=network_find_aws_file')
+
 # Plain `meson test` runs the default tests, and skips those that need a missing package or an omitted part. The time
 # limits of the tests assume an idle machine, hence the multiplier.
 stubs = meson.current_build_dir() / 'stubs'

@@ -17,6 +17,7 @@ import ctypes
 import fnmatch
 import glob
 import os
+import pwd
 import re
 import shutil
 import signal
@@ -67,6 +68,28 @@ def ignore_user_settings(scratch):
     os.mkdir(home)
     os.environ.update(HOME=home, TMPDIR=scratch, PYTHONUSERBASE=user_base, LC_ALL="C.UTF-8",
                       AWS_CONFIG_FILE=os.devnull, AWS_SHARED_CREDENTIALS_FILE=os.devnull)
+
+
+def has_aws_files():
+    """Returns whether 'localhsm run' might refuse to start without isolation, despite the test's own home directory.
+
+    Some tests become root in a user namespace, so root's home directory counts too.
+    """
+    paths = ["/opt/cloudhsm/bin/cloudhsm-cli"]
+    for user in os.geteuid(), 0:
+        with contextlib.suppress(KeyError):
+            paths += [os.path.join(pwd.getpwuid(user).pw_dir, ".aws", name) for name in ("credentials", "config")]
+    return any(map(os.path.exists, paths))
+
+
+def ignore_aws_files():
+    """Replaces localhsm with its variant from clean-machine.c if this machine needs that."""
+    if "LOCALHSM_TEST_PROGRAMS" not in os.environ or not has_aws_files():
+        return
+    variant = os.path.join(os.environ.get("LOCALHSM_TEST_BUILD", ""), "tests", "runner", "localhsm")
+    if os.path.exists(variant):
+        os.environ["LOCALHSM_TEST_PROGRAMS"] = ":".join(variant if os.path.basename(path) == "localhsm" else path
+                                                        for path in os.environ["LOCALHSM_TEST_PROGRAMS"].split(":"))
 
 
 def adopt_orphans():
@@ -176,6 +199,7 @@ def main(command):
         # Make the directory world-writable, because some tests run as several users.
         os.chmod(scratch, 0o1777)
         ignore_user_settings(scratch)
+        ignore_aws_files()
         programs = os.environ.pop("LOCALHSM_TEST_PATH", None)
         log = os.path.join(scratch, "sanitizer")
         set_sanitizer_options(log)

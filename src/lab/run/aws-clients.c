@@ -105,9 +105,9 @@ static void append_defaults(struct bytes *table, const char *host, const char *p
 	bytes_append_text(table, "\"defaults\":{\"hostname\":");
 	json_print_string(host, table);
 	bytes_append_format(table,
-	    ",\"protocols\":[\"%s\"],\"signatureVersions\":[\"v4\"],\"variants\":["
-	    "{\"tags\":[\"fips\"]},{\"tags\":[\"dualstack\"]},"
-	    "{\"tags\":[\"dualstack\",\"fips\"]}]}",
+	    ",\"protocols\":[ \"%s\"],\"signatureVersions\":[ \"v4\"],\"variants\":[ "
+	    "{\"tags\":[ \"fips\"]},{\"tags\":[ \"dualstack\"]},"
+	    "{\"tags\":[ \"dualstack\",\"fips\"]}]}",
 	    protocol);
 }
 
@@ -118,36 +118,41 @@ static const char *without_scheme(const char *url)
 	return scheme_end ? scheme_end + strlen("://") : url;
 }
 
-void run_append_endpoint_table(
-    struct bytes *table, const char *url, const char *other_host, const char *other_protocol)
+void run_append_endpoint_table(struct bytes *table, const struct run_endpoints *endpoints)
 {
 	static const char *const ours[] = {"cloudhsm", "cloudhsmv2", "kms", "sts"};
 
 	bytes_append_text(table,
-	    "{\"version\":3,\"partitions\":[{\"partition\":\"aws\",\"partitionName\":"
-	    "\"localhsm\",\"dnsSuffix\":\"amazonaws.com\",\"regionRegex\":\".*\","
+	    "{\"version\":3,\"partitions\":[ {\"partition\":\"aws\",\"partitionName\":"
+	    "\"localhsm\",\"dnsSuffix\":\"amazonaws.com\",\"regionRegex\":\".+\","
 	    "\"regions\":{},\"services\":{");
 	for (size_t i = 0; i < ARRAY_LENGTH(ours); i++) {
+		if (!endpoints->serves_sts && strcmp(ours[i], "sts") == 0)
+			continue;
 		bytes_append_format(
 		    table, "%s\"%s\":{\"endpoints\":{},", i > 0 ? "," : "", ours[i]);
-		append_defaults(table, without_scheme(url), "http");
+		append_defaults(table, without_scheme(endpoints->url), "http");
 		bytes_append_char(table, '}');
 	}
 	bytes_append_text(table, "},");
-	append_defaults(table, other_host, other_protocol);
+	append_defaults(table, endpoints->other_host, endpoints->other_protocol);
 	bytes_append_text(table, "}]}");
 }
 
 static int write_endpoint_table(const struct redirection *to, struct error *err)
 {
+	const struct run_endpoints endpoints = {.url = to->url,
+	    .serves_sts = true,
+	    .other_host = without_scheme(to->other_url),
+	    .other_protocol =
+		strncasecmp(to->other_url, "https:", strlen("https:")) == 0 ? "https" : "http"};
 	struct bytes table = BYTES_INIT;
 	char path[PATH_MAX];
 	int rc = workspace_add_directory(to->scratch, DATA_DIRECTORY, err);
 
 	if (rc != 0)
 		return rc;
-	run_append_endpoint_table(&table, to->url, without_scheme(to->other_url),
-	    strncasecmp(to->other_url, "https:", strlen("https:")) == 0 ? "https" : "http");
+	run_append_endpoint_table(&table, &endpoints);
 	rc = workspace_write(
 	    to->scratch, DATA_DIRECTORY "/endpoints.json", &table, PRIVATE_FILE, err);
 	if (rc != 0)

@@ -2,6 +2,7 @@
 
 sources = files(
   'aws-clients.c',
+  'aws-files.c',
   'aws-profiles.c',
   'child.c',
   'cover.c',

@@ -6,17 +6,14 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
-#include "base/files.h"
 #include "lab/run.h"
 #include "localhsm/share.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <net/if.h>
-#include <pwd.h>
 #include <sched.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
@@ -173,30 +170,6 @@ int network_probe(void)
 	if (pid == 0)
 		_exit(enter());
 	return failure_of_child(pid);
-}
-
-static bool find_in_home(const char *home, char path[PATH_MAX])
-{
-	static const char *const names[] = {"credentials", "config"};
-
-	for (size_t i = 0; home && home[0] != '\0' && i < ARRAY_LENGTH(names); i++) {
-		if (snprintf(path, PATH_MAX, "%s/.aws/%s", home, names[i]) < PATH_MAX &&
-		    file_exists(path))
-			return true;
-	}
-	return false;
-}
-
-bool network_find_aws_file(char path[PATH_MAX])
-{
-	const struct passwd *account;
-
-	(void)snprintf(path, PATH_MAX, "%s", SDK_CLIENT);
-	if (run_has_real_sdk() || find_in_home(getenv("HOME"), path))
-		return true;
-	/* AWS clients use the account's home directory if HOME is unset, as after 'env -i'. */
-	account = getpwuid(geteuid());
-	return account && find_in_home(account->pw_dir, path);
 }
 
 int network_guard(

@@ -93,17 +93,3 @@ int run_put_programs_first(const struct run_variables *variables, const struct s
 	return search_path_prepend(variables, "PATH",
 	    workspace_path(scratch, PROGRAMS_DIRECTORY, directory), ':', DEFAULT_PATH, err);
 }
-
-bool run_has_real_sdk(void)
-{
-	char client[PATH_MAX], *sibling;
-	bool is_real;
-
-	if (!realpath(SDK_CLIENT, client))
-		return false;
-	*strrchr(client, '/') = '\0';
-	sibling = path_join(client, "localhsm");
-	is_real = !sibling || !file_exists(sibling);
-	free(sibling);
-	return is_real;
-}

@@ -27,6 +27,10 @@ while (number := signal.sigwait(caught)) != signal.SIGTERM:
     print(signal.Signals(number).name, flush=True)
 raise SystemExit(7)
 """
+# This policy locks out the simulated caller, which only strict mode rejects.
+DOUBTFUL = "localhsm kms create-key --policy '%s'" % json.dumps({"Statement": {
+    "Effect": "Allow", "Principal": {"AWS": "arn:aws:iam::111122223333:role/other"},
+    "Action": "kms:*", "Resource": "*"}})
 
 
 def wait_until(condition):
@@ -217,14 +221,45 @@ class EstateTest(RunTest):
         self.assertEqual("0\n1\n", said)
         self.assertEqual((False, config), (os.path.exists(self.estate.home), self.estate.config()))
 
-    def test_strict_option_warns_that_the_estate_is_empty(self):
-        self.estate.lab_command("snapshot", "save", "saved")
-        for more, count, warns in ([], "0", True), (["--fresh"], "0", False), (["--snapshot", "saved"], "1", False):
-            result = self.estate.run("localhsm", "run", "--network", "--strict", *more, "--", "sh", "-c", self.COUNT)
-            self.assertEqual((count, warns), (result.stdout.strip(), "a new, empty" in result.stderr), more)
+    def test_strict_or_lag_alone_uses_a_copy_of_the_estate(self):
+        change = "cloudhsm-cli key delete --filter attr.label=data; configure-cli --log-level debug"
+        config = self.estate.config()
+        for option in "--strict", "--lag=realistic":
+            self.script(change, option, env=ALICE)
+            self.assertIn("add --fresh", self.run_it(option, "--", "false").stderr)
+            self.assertEqual("0\n", self.script(self.COUNT, option, "--fresh"))
+            self.assertEqual("", self.run_it(option, "--fresh", "--", "false").stderr)
+        self.assertEqual(config, self.estate.config())
+        self.assertEqual(1, self.estate.ask("key", "list", "--filter", "attr.label=data",
+                                            as_user=ALICE)["total_key_count"])
 
-    # Prints the effective setting, and whether a request that only strict mode rejects is accepted.
-    PROBE = ("localhsm kms create-key --tags 'TagKey=a!,TagValue=b' >/dev/null 2>&1 && echo accepted || echo rejected;"
+    def test_a_copy_of_a_missing_estate_is_empty(self):
+        shutil.rmtree(self.estate.home)
+        done = self.run_it("--strict", "--", "sh", "-c", self.COUNT + "false")
+        self.assertEqual(("0\n", "", False), (done.stdout, done.stderr, os.path.exists(self.estate.home)))
+
+    def test_a_copy_of_an_unconfigured_client_stays_unconfigured(self):
+        os.remove(self.estate.config_path())
+        self.assertNotEqual(0, self.run_it("--strict", "--", "cloudhsm-cli", "user", "list").status)
+
+    def test_strict_option_turns_the_lag_on_unless_a_lag_is_given(self):
+        show = "localhsm set | jq -r .data.lag"
+        self.estate.lab_command("snapshot", "save", "saved")
+        for options, lag in (((), "none"), (("--strict",), "short"), (("--strict", "--lag", "none"), "none"),
+                             (("--snapshot", "saved"), "none"), (("--strict", "--snapshot", "saved"), "short")):
+            self.assertEqual(lag + "\n", self.script(show, *options), options)
+        self.estate.lab_command("set", "lag", "realistic")
+        self.assertEqual("realistic\n", self.script(show, "--strict"))
+
+    def test_lag_none_finishes_the_operations_of_the_copy(self):
+        self.estate.lab_command("set", "lag", "short")
+        self.estate.lab_command("cloudhsmv2", "create-hsm", "--cluster-id", self.estate.clusters["source"],
+                                "--availability-zone", self.estate.zone())
+        states = "localhsm cloudhsmv2 describe-clusters --query 'Clusters[].Hsms[].State' --output text"
+        self.assertEqual({"ACTIVE"}, set(self.script(states, "--lag", "none").split()))
+
+    # Prints whether a request that only strict mode rejects is accepted, and the effective setting.
+    PROBE = (f"{DOUBTFUL} >/dev/null 2>&1 && echo accepted || echo rejected;"
              "localhsm set | jq -r .data.strict")
 
     @local_only("the command makes local estates")
@@ -246,23 +281,22 @@ class EstateTest(RunTest):
             script = f"{{ {reset}; localhsm set strict off; }} >/dev/null; {self.PROBE}"
             self.assertEqual("accepted\noff\n", self.script(script, "--strict", "--fresh"))
 
-    def test_request_that_a_stored_setting_lets_through_is_reported_once(self):
-        for option, script, count in (("--strict", f"{self.PROBE}; {self.PROBE}", 1), ("--strict", "true", 0),
-                                      ("--lag=none", self.PROBE, 0)):
+    def test_a_doubtful_request_is_reported_once(self):
+        for option, script, count, fix in (("--strict", f"{self.PROBE}; {self.PROBE}", 1, "the setting 'strict off'"),
+                                           ("--strict", "true", 0, ""), ("--lag=none", self.PROBE, 1, "add --strict")):
             done = self.run_it(option, "--fresh", "--", "/bin/sh", "-ec", f"localhsm set strict off; {script}")
-            self.assertEqual((done.status, done.stderr.count("the setting 'strict off'")), (0, count), str(done))
+            self.assertEqual((done.status, done.stderr.count("[doubtful-request]")), (0, count), str(done))
+            self.assertIn(fix, done.stderr)
 
-    def test_merge_of_inconsistent_hsms_that_a_stored_setting_allows_is_reported(self):
-        hsm = self.estate.lab_command("status").data["clusters"][0]["hsms"][0]["hsm-id"]
-        self.estate.lab_command("fault", "set", "--kind", "lost-write", "--hsm-id", hsm)
-        self.estate.make_users("carol")
-        self.estate.lab_command("snapshot", "save", "inconsistent")
-        add_hsm = (f"localhsm cloudhsmv2 create-hsm --cluster-id {self.estate.clusters['source']} "
-                   f"--availability-zone {self.estate.zone()}; localhsm status")
-        for setting, count in ("off", 1), ("on", 0):
-            done = self.run_it("--strict", "--snapshot", "inconsistent", "--", "/bin/sh", "-ec",
-                               f"localhsm set strict {setting}; {add_hsm}")
-            self.assertEqual((done.status, done.stderr.count("the setting 'strict off'")), (0, count), str(done))
+    def test_a_doubtful_request_fails_the_run_like_any_warning(self):
+        for options, status in ((), 1), (("--no-warn", "doubtful-request"), 0):
+            self.assertEqual(status, self.run_it("--fail-on", "warning", *options, "--", "sh", "-c", self.PROBE).status)
+
+    def test_a_strict_run_does_not_advise_a_setting_that_it_ignores(self):
+        for request in DOUBTFUL, "cloudhsm-cli key list --filter attr.id=0x123":
+            done = self.run_it("--strict", "--", "sh", "-c", request, env={**ALICE, "LOCALHSM_ERROR_DETAIL": "1"})
+            self.assertIn("Strict mode rejects this", done.stderr)
+            self.assertNotIn("set strict", done.stdout + done.stderr)
 
     def flushed_files(self, text, *options):
         """Runs a script under 'localhsm run', and returns the paths of the files that were flushed."""

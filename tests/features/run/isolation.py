@@ -3,6 +3,7 @@
 
 import grp
 import os
+import pwd
 import socket
 import sys
 import unittest
@@ -100,9 +101,11 @@ class IsolationTest(LabTest):
         self.assertRegex(done.stdout, r"^--endpoint-url http://127.0.0.1:\d+ kms\n$")
 
     def with_empty_opt(self, script):
+        """Runs a script that calls the real localhsm, even if supervise.py has chosen its variant."""
         if not os.path.isdir("/opt") or self.lab.dir.startswith("/opt/"):
             self.skipTest("/opt cannot be covered")
-        return self.mounted("/opt", "mkdir -p /opt/cloudhsm/bin; cd /opt/cloudhsm/bin; " + script)
+        return self.mounted("/opt", "mkdir -p /opt/cloudhsm/bin; cd /opt/cloudhsm/bin; " + script,
+                            env={"PATH": f"{lab.BUILD}:{self.estate.environment()['PATH']}"})
 
     def test_run_warns_about_a_real_sdk_that_can_reach_the_network(self):
         done = self.with_empty_opt("""
@@ -112,14 +115,34 @@ class IsolationTest(LabTest):
         self.assertEqual("", done.stdout)
         self.assertIn("AWS's own CloudHSM client is installed in /opt/cloudhsm", done.stderr)
 
-    def test_drill_warns_about_a_real_sdk_without_network_isolation(self):
-        drill = "localhsm drill --only CreateKey:1:throttled -- localhsm kms create-key >/dev/null"
-        done = self.with_empty_opt(f": >cloudhsm-cli; {drill}; echo refused >&2; {NO_NAMESPACES}; {drill}")
-        isolated, refused = done.stderr.split("refused\n", 1)
-        self.assertEqual("", isolated)
-        self.assertIn("The command can reach the network", refused)
-        self.assertIn("AWS's own CloudHSM client is installed in /opt/cloudhsm", refused)
-        self.assertIn("apparmor_restrict_unprivileged_userns", refused)
+    def test_nothing_starts_without_isolation_beside_a_real_sdk(self):
+        done = self.with_empty_opt(f""": >cloudhsm-cli; {NO_NAMESPACES}
+            localhsm run touch started || echo $?
+            localhsm drill --output text -- localhsm kms create-key || echo $?
+            localhsm run --network echo allowed
+            test ! -e started""")
+        self.assertEqual("125\n1\nallowed\n", done.stdout)
+        self.assertEqual(2, done.stderr.count("by using /opt/cloudhsm/bin/cloudhsm-cli"), done)
+
+    def test_nothing_starts_without_isolation_beside_aws_configuration(self):
+        run = f"{lab.BUILD}/localhsm run"
+        account = pwd.getpwuid(0).pw_dir
+        if not os.path.isdir(account) or os.path.exists("/opt/cloudhsm/bin/cloudhsm-cli"):
+            self.skipTest("root has no home directory, or /opt/cloudhsm has a client")
+        for home, name in ("$HOME", "credentials"), (account, "config"):
+            with self.subTest(name):
+                if lab.BUILD.startswith(account + "/") or self.lab.dir.startswith(account + "/"):
+                    self.skipTest("root's home directory cannot be covered")
+                done = self.mounted(account, f"""export HOME=$(mktemp -d -p "$PWD")
+                    mkdir -p {home}/.aws/cli/cache
+                    {NO_NAMESPACES}
+                    {run} echo clean 2>/dev/null
+                    : >{home}/.aws/{name}
+                    {run} echo started || echo $?
+                    {run} --network echo allowed
+                    {lab.BUILD}/tests/runner/localhsm run echo variant 2>/dev/null""")
+                self.assertEqual("clean\n125\nallowed\nvariant\n", done.stdout)
+                self.assertRegex(done.stderr, rf"\.aws/{name}.*--network.*apparmor_restrict_unprivileged_userns")
 
     def test_isolation_warning_is_not_captured_as_trial_output(self):
         limited = [*AS_ROOT, "sh", "-c", NO_NAMESPACES + ' && exec "$@"', "sh"]

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Tests how 'localhsm run' explains the failures of admin scripts, and how it tests their waits."""
 
+import json
 import os
 import sys
 
@@ -17,7 +18,7 @@ localhsm cloudhsmv2 create-hsm --cluster-id "$cluster" --availability-zone us-ea
 """
 WAIT = "localhsm clock advance --by 1h\n"
 IMPORT = "cloudhsm-cli key import pem --label a --key-type-class rsa-public --path"
-TEMPORARY = ("--strict", "--crypto-user", f"alice:{PASSWORD}")
+TEMPORARY = ("--crypto-user", f"alice:{PASSWORD}")
 # This program sends its arguments, an operation and a JSON request, to the KMS endpoint.
 KMS_CLIENT = """import http.client, os, sys
 client = http.client.HTTPConnection(os.environ["AWS_ENDPOINT_URL"].split("//")[1])
@@ -48,6 +49,43 @@ class ScriptsTest(LabTest):
         self.assertEqual((status, ""), (done.status, done.stdout), done.stderr)
         return done.stderr
 
+    def mistakes(self, script):
+        """Returns what 'localhsm run' says by default about a script that succeeds despite its mistakes."""
+        done = self.estate.run("localhsm", "run", "--network", "--", "sh", "-c",
+                               f"exec >/dev/null 2>&1\n{script}\nexit 0", env=ALICE)
+        self.assertEqual(1, done.status, done.stderr)
+        self.assertRegex(done.stderr, "^localhsm run: .*probably has a mistake.*'--fail-on never'")
+        return done.stderr
+
+    def test_every_threshold_but_never_fails_a_mistake(self):
+        stray = change_user("create", "carol").rstrip() + "'\r'"
+        for threshold, status in ("never", 0), ("mistake", 1), ("warning", 1), ("any", 1):
+            for script in "cloudhsm-cli key lsit; true", stray:
+                self.estate = self.lab.estate("hsm2m")
+                done = self.estate.run("localhsm", "run", "--network", "--fail-on", threshold, "--", "sh", "-c", script)
+                self.assertEqual((status, True), (done.status, "localhsm run: " in done.stderr), done)
+
+    def test_a_piped_session_fails_only_if_it_is_the_command(self):
+        delete = "key delete --filter attr.label=a"
+        lines = "\n".join([LOGIN_ALICE, delete, f"{GENERATE} a", delete])
+        for words, status in ((["--", "cloudhsm-cli", "interactive"], 1),
+                              (["--fail-on", "never", "--", "cloudhsm-cli", "interactive"], 0),
+                              (["--", "sh", "-c", "cloudhsm-cli interactive; true"], 0)):
+            done = self.estate.run("localhsm", "run", "--network", *words, stdin=lines)
+            self.assertEqual(status, done.status, done)
+            if status != 0:
+                self.assertRegex(done.stderr, r"(?s)command in it failed.*'--fail-on never'.*'key delete' failed")
+        done = self.estate.run("localhsm", "run", "--network", "--", "sh", "-c",
+                               f"cloudhsm-cli {delete}; exec cloudhsm-cli interactive", stdin=LOGIN_ALICE, env=ALICE)
+        self.assertEqual(0, done.status, done)
+
+    def test_a_piped_session_of_key_mgmt_util_fails(self):
+        login = f"loginHSM -u CU -s alice -p {PASSWORD}\n"
+        for command, status in ("findKey", 0), ("deleteKey -k 999", 1):
+            done = self.lab.estate("sdk3").run("localhsm", "run", "--network", "--", "key_mgmt_util",
+                                               stdin=f"{login}{command}\nexit\n")
+            self.assertEqual(status, done.status, done)
+
     def fail_on_any(self, script, *options):
         return self.estate.run("localhsm", "run", "--network", "--fail-on", "any", *options, "--", "sh", "-c",
                                f"exec >/dev/null 2>&1\n{script}", env={**ALICE, "LOCALHSM_ADMIN_PASSWORD": PASSWORD})
@@ -61,7 +99,7 @@ class ScriptsTest(LabTest):
             done = self.fail_on_any(script)
             self.assertEqual(1, done.status, script)
             self.assertRegex(done.stderr, f"(?s)exited with status 0.*returned 1 error.*{cause}")
-        done = self.fail_on_any(CREATE_HSM + change_user("create", "carol"), *TEMPORARY, "--lag", "short")
+        done = self.fail_on_any(CREATE_HSM + change_user("create", "carol"), *TEMPORARY)
         self.assertEqual(1, done.status)
         self.assertIn("[change-during-join]", done.stderr)
 
@@ -80,8 +118,8 @@ class ScriptsTest(LabTest):
         self.assertEqual(2, said.count("Note:"), said)
 
     def test_a_script_in_utf16_is_blamed_on_its_encoding(self):
-        said = self.summary(f"for form in UTF-16 UTF-16BE; do printf '%s\\r\\n' '{LOGIN_ALICE}' 'key list' | "
-                            "iconv -t $form | cloudhsm-cli interactive; done", status=0)
+        said = self.mistakes(f"for form in UTF-16 UTF-16BE; do printf '%s\\r\\n' '{LOGIN_ALICE}' 'key list' | "
+                             "iconv -t $form | cloudhsm-cli interactive; done")
         self.assertRegex(said, r"Error 1 of 1: .*\n  Cause: .*UTF-16")
         self.assertNotIn(PASSWORD, said)
 
@@ -150,14 +188,14 @@ class ScriptsTest(LabTest):
             session(WRONG_LOGIN, LOGIN_ALICE, "logout", f"{GENERATE} a", "logout"), status=0))
 
     def test_a_success_reports_commands_that_are_invalid_on_any_cluster(self):
-        said = self.summary(f"cloudhsm-cli key lsit\n{AS_ADMIN} cloudhsm-cli user create --username a-b --role admin "
-                            f"--password {PASSWORD}\n" + session("quit now", "key list --filter 'a"), status=0)
-        for pattern in ("^localhsm run: The command succeeded", "Fix: .*similar subcommand exists: 'list'",
+        said = self.mistakes(f"cloudhsm-cli key lsit\n{AS_ADMIN} cloudhsm-cli user create --username a-b --role admin "
+                             f"--password {PASSWORD}\n" + session("quit now", "key list --filter 'a"))
+        for pattern in ("Fix: .*similar subcommand exists: 'list'",
                         "Fix: A username can contain only", "takes no arguments", "unclosed quote"):
             self.assertRegex(said, pattern)
 
     def test_a_success_reports_a_command_that_lacked_its_login(self):
-        self.assertRegex(self.summary(session(WRONG_LOGIN, f"{GENERATE} a"), status=0),
+        self.assertRegex(self.mistakes(session(WRONG_LOGIN, f"{GENERATE} a")),
                          r"Error 1 of 1: 'key generate-symmetric aes' failed .*\n"
                          r"  Cause: .*login had failed: Incorrect .*\n  Fix: .*Check the password")
 
@@ -168,7 +206,7 @@ class ScriptsTest(LabTest):
 
         self.estate = self.lab.estate("sdk3")
         self.assertRegex(self.summary(create_user(PASSWORD, "alice")), "Fix: .*an HSM returned .*already exists")
-        self.assertRegex(self.summary(create_user("Wrong-secret", "carol"), status=0), "login had failed: Incorrect")
+        self.assertRegex(self.mistakes(create_user("Wrong-secret", "carol")), "login had failed: Incorrect")
 
     def test_an_unknown_option_or_subcommand_is_named(self):
         said = self.summary("""
@@ -187,7 +225,7 @@ class ScriptsTest(LabTest):
 
     def test_a_success_reports_a_token_that_no_session_can_use(self):
         self.estate = self.lab.estate("quorum")
-        said = self.summary(f"{AS_ADMIN} cloudhsm-cli quorum token-sign generate --service user --token t", status=0)
+        said = self.mistakes(f"{AS_ADMIN} cloudhsm-cli quorum token-sign generate --service user --token t")
         self.assertRegex(said, "Note about 'quorum token-sign generate': .*one interactive session")
 
     def test_a_command_that_succeeded_later_is_not_blamed(self):
@@ -265,31 +303,28 @@ class ScriptsTest(LabTest):
 
     def test_an_exception_without_a_message_is_explained(self):
         client = f"{os.path.realpath(sys.executable)} {self.estate.write('kms.py', KMS_CLIENT)}"
+        lockout = {"Statement": {"Effect": "Allow", "Principal": {"AWS": "arn:aws:iam::111122223333:role/other"},
+                                 "Action": "kms:*", "Resource": "*"}}
         said = self.summary(f"""
             key=$(localhsm kms create-key --query KeyMetadata.KeyId --output text)
             {client} Decrypt '{{"CiphertextBlob": "VG9wLXNlY3JldA=="}}'
-            {client} TagResource '{{"KeyId": "'$key'", "Tags": [{{"TagKey": "a*", "TagValue": ""}}]}}'
+            {client} PutKeyPolicy '{{"KeyId": "'$key'", "Policy": {json.dumps(json.dumps(lockout))}}}'
             {client} PutKeyPolicy '{{"KeyId": "'$key'", "Policy": "{{}}"}}'
             {client} Top-secret '{{}}'
             """, "--strict", "--fresh")
         self.assertRegex(said, r"kms:Decrypt returned InvalidCiphertextException \(AWS API, 1 time\).\n  Cause: \w")
-        self.assertRegex(said, "kms:TagResource .*\n  Cause: Invalid tag.\n  Fix: Strict mode .*Change the application")
+        self.assertRegex(said, "kms:PutKeyPolicy .*\n  Cause: .*\n  Fix: Strict mode .*Change the application")
         self.assertNotRegex(said, "VG9w|Top-secret|strict off")
 
-    def test_strict_mode_says_if_the_waits_were_not_tested(self):
-        self.assertRegex(self.summary(CREATE_HSM, *TEMPORARY, status=0),
-                         "^localhsm run: .*waits weren't tested. CreateHsm .*--lag short")
-        self.assertEqual("", self.summary(CREATE_HSM, *TEMPORARY, "--lag", "none", status=0))
-        self.assertEqual("", self.summary("localhsm up", *TEMPORARY, status=0))
-
     def test_a_failure_lists_the_operations_in_progress(self):
-        self.assertRegex(self.summary(CREATE_HSM, "--lag", "short", *TEMPORARY),
+        self.assertRegex(self.summary(CREATE_HSM, *TEMPORARY),
                          r"before these operations finished.\n  In progress: CreateHsm: .*\n  Hint: If the step")
+        self.assertEqual("", self.summary(CREATE_HSM, "--lag", "none", *TEMPORARY))
 
     def test_a_change_that_a_joining_hsm_missed_fails_the_run(self):
         script = (CREATE_HSM + change_user("create", "carol") + change_user("create", "dave") +
                   change_user("change-password", "alice") + WAIT + change_user("create", "dave"))
-        done = self.estate.run("localhsm", "run", "--network", "--fail-on", "warning", "--lag", "short", *TEMPORARY,
+        done = self.estate.run("localhsm", "run", "--network", "--fail-on", "warning", *TEMPORARY,
                                "--", "sh", "-ec", script, env={"LOCALHSM_ADMIN_PASSWORD": PASSWORD})
         self.assertEqual(1, done.status)
         self.assertRegex(done.stderr, r"(?s)The command succeeded.*"
@@ -298,16 +333,16 @@ class ScriptsTest(LabTest):
 
     def test_creating_a_user_again_does_not_repair_a_missed_deletion(self):
         script = CREATE_HSM + change_user("delete", "alice") + WAIT + change_user("create", "alice")
-        self.assertIn("missed the deletion of user alice", self.summary(script, "--lag", "short", *TEMPORARY))
+        self.assertIn("missed the deletion of user alice", self.summary(script, *TEMPORARY))
 
     def test_a_change_that_is_repeated_undone_or_synchronized_is_quiet(self):
         create = change_user("create", "carol")
         script = (f"set -e{CREATE_HSM}{NEW_KEY} a\n" + create + change_user("change-password", "carol") +
                   change_user("create", "dave") + WAIT + create + change_user("delete", "dave"))
-        self.assertEqual("", self.summary(script, "--lag", "short", *TEMPORARY, status=0))
+        self.assertEqual("", self.summary(script, *TEMPORARY, status=0))
 
     def test_an_interruption_is_not_blamed_on_a_missing_wait(self):
-        self.assertEqual("", self.summary(CREATE_HSM + "kill $PPID; sleep 0.2", "--lag", "short", *TEMPORARY))
+        self.assertEqual("", self.summary(CREATE_HSM + "kill $PPID; sleep 0.2", *TEMPORARY))
 
     def test_ctrl_c_hides_routine_notes_but_not_errors(self):
         self.estate.cli(*GENERATE.split(), "orders", as_user=ALICE)
@@ -315,9 +350,6 @@ class ScriptsTest(LabTest):
         for name, has_note in ("INT", False), ("TERM", True):
             summary = self.summary(f"trap : {name}; {script}kill -{name} $PPID; sleep 0.2")
             self.assertEqual(("key delete" in summary, "Orders" in summary), (True, has_note), summary)
-
-    def test_lag_implies_a_temporary_estate(self):
-        self.assertIn("new, empty estate", self.summary("", "--lag", "realistic", status=0))
 
 
 if __name__ == "__main__":
