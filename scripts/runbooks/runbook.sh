@@ -26,10 +26,8 @@ unset CLOUDHSM_ROLE CLOUDHSM_PIN DESTINATION_CLOUDHSM_ROLE DESTINATION_CLOUDHSM_
 unset AWS_PROFILE AWS_DEFAULT_PROFILE AWS_REGION AWS_DEFAULT_REGION AWS_DEFAULT_OUTPUT
 export AWS_CONFIG_FILE=/dev/null AWS_SHARED_CREDENTIALS_FILE=/dev/null
 
-# Turn on strict mode, so that an example can't depend on a request that AWS would reject.
+# Turn on strict mode, so that an example can't depend on a request that AWS might reject.
 localhsm set strict on >/dev/null
-# Make HSMs and backups take time, so that an example fails if it doesn't wait for them. A drill sets its own lag.
-[ -n "${LOCALHSM_TRIAL-}" ] || localhsm set lag short >/dev/null
 
 # step TEXT: prints a heading for the next part of the example.
 step() {

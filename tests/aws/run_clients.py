@@ -13,6 +13,7 @@ import tempfile
 import unittest
 
 from endpoint_case import EndpointTest
+from namespaces import HAS_NAMESPACES
 
 CONFIG = """[default]
 region = eu-west-1
@@ -61,6 +62,8 @@ class ClientsTest(EndpointTest):
         self.estate.write(".aws/credentials", CREDENTIALS)
 
     def script(self, text, **variables):
+        if not HAS_NAMESPACES:
+            self.skipTest("without namespaces, 'localhsm run' refuses to start beside ~/.aws")
         env = {"HOME": self.estate.work, "AWS_CONFIG_FILE": None, "AWS_SHARED_CREDENTIALS_FILE": None, **variables}
         return self.estate.run("localhsm", "run", "--", "sh", "-ec", text, env=env, check=True)
 

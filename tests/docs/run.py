@@ -120,15 +120,16 @@ def create_reader(top):
         # A sanitizer reads its suppressions from the checkout, to which another user may have no access.
         if not sanitizers.RUNTIME:
             prefix = postgres.give_away(top / name)
-    (top / "home/.aws").mkdir()
-    (top / "home/.aws/config").write_text(AWS_CONFIG, encoding="utf-8")
+    # With ~/.aws/config, 'localhsm run' would refuse to start wherever the reader can't create namespaces.
+    (top / "home/aws-config").write_text(AWS_CONFIG, encoding="utf-8")
     return prefix
 
 
 def readers_environment(top, proxy_port):
     environment = sanitizers.inherited() | unavailable.inherited() | openssl_directories(top)
     environment |= {"PATH": f"{top}/bin:{os.environ['PATH']}", "HOME": f"{top}/home", "TMPDIR": f"{top}/tmp",
-                    "LC_ALL": "C.UTF-8", "PS1": "", "PS2": "", "AWS_PROFILE": "ops"}
+                    "LC_ALL": "C.UTF-8", "PS1": "", "PS2": "", "AWS_PROFILE": "ops",
+                    "AWS_CONFIG_FILE": f"{top}/home/aws-config"}
     environment |= dict.fromkeys(("http_proxy", "https_proxy"), f"http://127.0.0.1:{proxy_port}")
     environment |= {f"XDG_{kind.upper()}_HOME": f"{top}/home/{kind}" for kind in ("cache", "config", "data", "state")}
     # The reader may be unable to write to the other tests' cache of primes, or to the counters of a coverage build.
