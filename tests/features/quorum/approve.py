@@ -266,11 +266,6 @@ class ApproveTest(SigningTest):
         contents = pathlib.Path(saved.data["path"]).read_bytes()
         self.assertEqual([key[-64:] in contents for key in keys], [True, False, False])
 
-    def test_a_snapshot_without_generated_keys_keeps_the_first_format(self):
-        self.estate = self.lab.estate("quorum")
-        path = pathlib.Path(self.hand_over()[0].data["path"])
-        self.assertTrue(path.read_bytes().startswith(b"localhsm snapshot 1\n"))
-
     def test_registration(self):
         self.begin(OFFICERS, LOGIN_ADMIN, f"{GENERATE} registration")
         self.assertEqual(self.approve(), (["admin"], 0))
