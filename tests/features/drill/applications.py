@@ -95,12 +95,12 @@ class ApplicationTest(DrillCase):
         self.assertEqual([(False, 9)], self.recoveries)
         self.assertIn("9 calls failed after the fault", self.summary)
 
-    def test_library_from_the_previous_release_is_reported(self):
+    def test_library_that_does_not_report_its_version_stops_the_drill(self):
         result = self.run_application(r'''
             with open(os.environ["LOCALHSM_TRIAL"] + "events", "a") as log:
                 log.write("+\t1\t1\tjava\tsign\n")''', "--only", "login:1:throttled")
-        self.assertEqual(0, result.status, result)
-        self.assertIn("from an earlier release", result.stderr)
+        self.assertRefused(result)
+        self.assertIn("from another version", result.data)
 
     def test_calls_that_also_fail_in_the_baseline_are_not_counted(self):
         self.assertEqual((0, ("recovered", None, 2)), self.outcomes(

@@ -4,18 +4,24 @@
 import json
 import os
 import pathlib
+import shlex
 import signal
 import subprocess
+import sys
 import time
 
 import guess_list
 import lab
+import sanitizers
 import signing
 from drill_case import PRELUDE, DrillCase
 from namespaces import MACHINES
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 ONE_TRIAL = ("--only", "user-create:1:throttled")
+# Only strict mode rejects this request (the leniency KMS_IMPORTED_ROTATION_STATUS).
+DOUBTFUL = """key=$(localhsm kms create-key --origin EXTERNAL --key-spec HMAC_256 --key-usage GENERATE_VERIFY_MAC \\
+    --query KeyMetadata.KeyId --output text) && localhsm kms get-key-rotation-status --key-id $key"""
 
 
 def is_running(pid):
@@ -164,9 +170,19 @@ class CommandTest(DrillCase):
         self.estate.lab_command("snapshot", "save", "saved")
         for reset in "true", "localhsm snapshot load --replace saved", "localhsm destroy --yes":
             with self.subTest(reset):
-                result = self.run_drill(f"{reset} && localhsm kms create-key --tags 'TagKey=a!,TagValue=b'")
+                result = self.run_drill(f"{reset} && {DOUBTFUL}")
                 self.assertRefused(result)
                 self.assertIn("succeeds when strict mode is off", result.data)
+
+    def test_library_of_another_version_stops_the_drill_in_any_run(self):
+        self.estate.write("open.py", f"""import ctypes
+ctypes.CDLL({os.environ["LOCALHSM_TEST_PKCS11"]!r}).C_Initialize(None)""")
+        other = shlex.join(["env", *sanitizers.assignments(sanitizers.for_python()), "LOCALHSM_RUN_VERSION=0.12.0",
+                            sys.executable, "open.py"])
+        for script in f"{other}; carol", f"mkdir begun || {other}; carol":
+            result = self.run_drill(script, *ONE_TRIAL, "--fail-on", "never")
+            self.assertRefused(result)
+            self.assertIn("0.12.0", result.data)
 
     def test_command_that_works_only_once_is_rejected(self):
         self.assertIn("but the second run failed", self.run_drill('mkdir "$OUTSIDE/once"', env=self.env).data)

@@ -10,6 +10,7 @@ import ctypes
 import json
 import os
 import pathlib
+import pwd
 import shlex
 import shutil
 import socket
@@ -612,11 +613,11 @@ class LinkTest(OutsideCase):
             result = self.start(machine, f"touch {self.user}/log new; ln new secrets/new; carol", "drill")
             self.assertIn("because the command needs a rename or hard link", result.data)
 
-    def test_rename_that_fails_only_in_a_trial_causes_a_warning(self):
+    def test_rename_that_fails_only_in_a_trial_is_reported(self):
         os.symlink(self.secret.parent, self.estate.path("secrets"))
         for machine in one_of(self, WITH_MOUNTS):
             result = self.start(machine, "carol || ln script.sh secrets/retry", "drill", *ONE_TRIAL)
-            self.assertRegex(result.stderr, "trial 'user-create:1:throttled' .* rename or hard link failed")
+            self.assertRegex(result.data["summary"], "trial 'user-create:1:throttled' .* rename or hard link failed")
 
     def test_rewritten_link_is_named(self):
         link = self.estate.path("secrets")
@@ -735,12 +736,83 @@ class BlockedWriteTest(OutsideCase):
                                 check=True)
             limit, = result.data["limits"]
             self.assertRegex(limit["reason"], "trial 'user-create:1:throttled' .*errors.log")
-            self.assertIn(f"Warning: {limit['reason']}\n", result.stderr)
-            self.assertIn("with a warning", result.data["summary"])
+            self.assertIn(limit["reason"], result.data["summary"])
 
     def test_denial_that_is_unrelated_to_the_drill_is_not_reported(self):
         data = self.passes(WITHOUT_MOUNTS["refused user"], "touch own; chmod 0 own; cat own || carol")
         self.assertEqual(data["limits"], [])
+
+
+@unittest.skipUnless(LANDLOCK_VERSION >= 3, "it needs Landlock")
+class ElsewhereTest(IsolationCase):
+    """Tests writes to a directory that is neither copied nor temporary."""
+
+    TRIAL = "--only", "user-create:1:throttled"
+
+    def setUp(self):
+        super().setUp()
+        temporary = "/tmp/", "/var/tmp/", "/dev/", tempfile.gettempdir() + "/"
+        places = [place for place in ("/srv", os.path.dirname(os.environ["LOCALHSM_TEST_PKCS11"]),
+                                      pwd.getpwuid(os.getuid()).pw_dir)
+                  if os.access(place, os.W_OK) and not (os.path.realpath(place) + "/").startswith(temporary)]
+        if not places:
+            self.skipTest("it needs a writable directory that isn't temporary")
+        self.vault = pathlib.Path(tempfile.mkdtemp(prefix="localhsm-test.", dir=os.path.realpath(places[0])))
+        self.addCleanup(shutil.rmtree, self.vault)
+        self.file = self.vault / "escrow"
+        self.file.write_text("old\n")
+
+    def assertBlocked(self, machine, script, text, *options):
+        result = self.start(machine, script, "drill", *self.TRIAL, *options)
+        self.assertEqual((result.status, self.file.read_text()), (1, "old\n"), result)
+        self.assertRegex(result.data["summary"], f"^Drill failed: the command was not fully tested.*{text}")
+
+    def test_write_is_blocked_and_the_advice_works(self):
+        script = f"echo new >{self.file} || :; carol"
+        for machine in all_of(self, WITH_MOUNTS, WITHOUT_MOUNTS):
+            self.assertBlocked(machine, script, f"--use-original {self.file} ")
+            self.passes(machine, script, *self.TRIAL, "--use-original", str(self.file))
+            self.assertEqual(self.file.read_text(), "new\n")
+            self.file.write_text("old\n")
+
+    def test_baseline_that_fails_names_the_directory_of_a_new_file(self):
+        for machine in one_of(self, WITH_MOUNTS, WITHOUT_MOUNTS):
+            result = self.start(machine, f"touch {self.vault}/new; carol", "drill", *self.TRIAL)
+            self.assertRefused(result)
+            self.assertIn(f"--use-original {self.vault} ", result.data)
+            self.assertEqual(os.listdir(self.vault), ["escrow"])
+
+    def test_error_is_found_in_a_log(self):
+        (self.vault / "logs").mkdir()
+        self.estate.write("log", "old\n")
+        for machine in one_of(self, WITH_MOUNTS, WITHOUT_MOUNTS):
+            for log in "log", "~/log", "$TMPDIR/log", f"{self.vault}/logs/log":
+                self.assertBlocked(machine, f"exec 2>>{log}; carol || {{ echo >{self.file}; }}", str(self.file),
+                                   "--use-original", f"{self.vault}/logs")
+
+    def test_message_without_a_path_is_quoted(self):
+        for machine in one_of(self, WITH_MOUNTS, WITHOUT_MOUNTS):
+            self.assertBlocked(machine, f"cd {self.vault}; carol || /bin/cp /dev/null escrow", "escrow': ")
+
+    def test_old_errors_and_mentions_of_errors_in_files_are_ignored(self):
+        self.estate.write("log", f"{self.file}: Read-only file system\n{self.file}: Permission denied\n")
+        for machine in one_of(self, WITH_MOUNTS, WITHOUT_MOUNTS):
+            self.passes(machine, "echo begun >>log; echo 'if error in (EROFS, EXDEV):' >new.py; carol", *self.TRIAL)
+
+    def test_temporary_directories_and_devices_stay_writable(self):
+        script = """for each in "$TMPDIR" /tmp /var/tmp /dev/shm; do file=$(mktemp -p "$each"); rm "$file"; done
+            echo >/dev/null; echo >>/dev/stderr; carol"""
+        for machine in one_of(self, WITH_MOUNTS, WITHOUT_MOUNTS):
+            self.passes(machine, script, *self.TRIAL)
+
+    def test_hard_coded_path_to_the_target_of_a_link_is_blocked_without_mounts(self):
+        os.symlink(self.vault, self.estate.path("vault"))
+        for machine in one_of(self, WITHOUT_MOUNTS):
+            self.assertBlocked(machine, f"echo new >vault/escrow; echo new >{self.file} || :; carol", str(self.file))
+
+    def test_command_can_create_its_own_mount_namespace(self):
+        for machine in one_of(self, WITH_MOUNTS):
+            self.passes(machine, "unshare --user --map-root-user --mount true; carol", *self.TRIAL)
 
 
 class CorrectScriptTest(OutsideCase):

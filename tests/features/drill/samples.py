@@ -76,7 +76,7 @@ CHECKED = "hsm() {\nSAMPLE}\n"
 WRAP = "key wrap aes-no-pad --payload-filter attr.label=data --wrapping-filter attr.label=kek"
 EXPORT_KEY = f"""label=data
 delete_key() {{ cloudhsm-cli key delete --filter attr.label=data || exit 1; }}
-cloudhsm-cli {WRAP} || exit 1
+cloudhsm-cli {WRAP} --path new && mv new data.wrapped || exit 1
 BODY"""
 SET_VALUE = "quorum token-sign set-quorum-value --value 2 --service"
 SET_WITH_APPROVAL = f"""cloudhsm-cli {SET_VALUE} quorum

@@ -592,27 +592,47 @@ class MissingWorkTest(DrillCase):
             {WRAP.replace("=data", "=other")} | gzip >other.gz; {DELETE.replace("=data", "=other")}"""
         self.assertEqual(self.verdicts(script, "key-delete:2:throttled")[0][0], "lost")
 
-    def test_scratch_file_of_compressed_exports_must_be_deleted(self):
+    def test_compressed_export_is_not_tested_and_is_never_called_lost(self):
         self.estate.ask("key", "generate-symmetric", "aes", "--key-length-bytes", "32", "--label", "other",
                         as_user=lab.ALICE)
         script = """status=0
             for key in data other; do
                 [ "$(keys $key)" != '[]' ] || continue
                 alice key wrap aes-no-pad --payload-filter attr.label=$key --wrapping-filter attr.label=kek >scratch &&
-                    gzip <scratch >$key.gz && {} && alice key delete --filter attr.label=$key || status=1
+                    {} <scratch >$key.out && alice key delete --filter attr.label=$key || status=1
             done
             exit $status"""
-        trial = self.trial(script.format("true"), "key-delete:1:refuses", status=1)
-        self.assertEqual(trial["verdict"], "lost")
-        self.assertIn("plain scratch file, make the command delete that file", trial["differences"][0]["detail"])
-        self.assertEqual(self.verdicts(script.format("rm scratch"), "key-delete:1:refuses")[0][0], "stuck")
+        for program, passes in ("gzip", False), ("cat", True):
+            self.assertEqual(self.verdicts(script.format(program), "key-delete:1:refuses")[0][0], "stuck")
+            self.assertEqual(self.report["passed"], passes)
+            self.assertEqual(bool(re.search("not fully tested.* with 'cat' or 'cp'", self.report["summary"])),
+                             not passes)
 
-    def test_request_that_a_stored_setting_lets_through_is_reported_once(self):
-        lenient = "alice key list --filter attr.id=0x123"
-        for script, count in (f"{lenient}; aes new", 1), (f"aes new || ! {lenient}", 1), ("aes new", 0):
-            result = self.run_drill(f"localhsm set strict off; {script}", "--only",
-                                    "key-generate:1:throttled,login:1:throttled")
-            self.assertEqual(result.stderr.count("the setting 'strict off'"), count, str(result))
+    def test_unreadable_export_is_exempt_only_in_a_round_trip_of_a_new_key(self):
+        script = """set -e; [ "$(keys $label)" != '[]' ] || aes $label
+            data=$(alice key wrap aes-no-pad --payload-filter attr.label=$label --wrapping-filter attr.label=kek |
+                jq -er .data.wrapped_key_data)
+            alice key unwrap aes-no-pad --filter attr.label=kek --data $data --key-type-class aes --label copy
+            for each in $label copy; do alice key delete --filter attr.label=$each; done"""
+        for label, passes in ("new", True), ("data", False):
+            self.verdicts(f"label={label}; {script}", "key-wrap:1:throttled")
+            self.assertEqual(self.report["passed"], passes, (label, self.report["summary"]))
+
+    def test_key_that_is_deleted_without_being_wrapped_is_lost_although_its_export_is_unreadable(self):
+        self.assertEqual(self.verdicts(f"{WRAP} | gzip >data.gz; {DELETE}", "key-wrap:1:throttled")[0][0], "lost")
+
+    def test_export_counts_only_while_its_wrapping_key_exists_or_is_exported(self):
+        script = """set -e
+            export_key() { alice key wrap aes-no-pad --payload-filter attr.label=$1 --wrapping-filter attr.label=$2 \\
+                --path $3; }
+            alice key delete --filter attr.label=new || true
+            alice key generate-symmetric aes --key-length-bytes 32 --label new --attributes wrap=true
+            %s
+            [ -s data.bin ] || export_key data new data.bin
+            alice key delete --filter attr.label=data"""
+        for step, verdict in ((":", "lost"), ("export_key new kek new.bin", "lost"),
+                              ("export_key new kek $(mktemp -u)", "recovered")):
+            self.assertEqual(self.verdicts(script % step, "key-delete:2:throttled")[0][0], verdict, step)
 
     def test_password_that_an_earlier_run_printed_is_not_lost(self):
         script = """if mkdir created; then
@@ -641,6 +661,19 @@ class WaitsTest(DrillCase):
         self.assertEqual(self.drill(script, "--only", "waits", "--fail-on", "never")["waits"]["reason"], "missing-wait")
         self.assertEqual(list(self.drill(script, *only, "--lag", "none")), [only[1]])
         self.assertIn("a wait is missing", self.run_drill(script, *only, "--lag", "short").data)
+
+    def test_unset_lag_applies_only_to_the_waits_unless_the_script_resets_the_estate(self):
+        self.estate.lab_command("destroy", "--yes")
+        script = """id=$(localhsm cloudhsmv2 create-cluster --hsm-type hsm2m.medium --mode FIPS \\
+                --subnet-ids subnet-0000001a --query Cluster.ClusterId --output text) &&
+            localhsm cloudhsmv2 create-hsm --cluster-id $id --availability-zone $(localhsm cloudhsmv2 \\
+                describe-clusters --query 'keys(Clusters[0].SubnetMapping)[0]' --output text)"""
+        trials = self.drill(script, "--only", "CreateCluster:1:throttled", status=1)
+        self.assertEqual((trials["CreateCluster:1:throttled"]["verdict"], trials["waits"]["reason"]),
+                         ("recovered", "missing-wait"))
+        result = self.run_drill(f"localhsm destroy --yes; {script}", "--only", "waits")
+        self.assertRefused(result)
+        self.assertIn("reset the estate or changed its lag", result.data)
 
     def test_missing_wait_is_found_even_if_the_script_hides_the_error(self):
         trial = self.trial(self.add_hsm("is_active && carol; true"), "waits", status=1)

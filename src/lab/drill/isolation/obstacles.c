@@ -139,15 +139,12 @@ static bool is_delimited(const char *line, const char *word)
 	return word[0] == '/' && before > line && strchr(DELIMITERS, before[-1]);
 }
 
-/* Skips the name of the script, with which a shell begins a message, as in "/a/b: line 3: ...". */
-static const char *skip_script_name(const char *line)
+/* Skips the path of the program in a message such as "/bin/cp: file: Permission denied". */
+static const char *skip_program(const char *line)
 {
 	const char *colon = strstr(line, ": ");
 
-	return colon && (starts_with(colon, ": line ") || isdigit((unsigned char)colon[2])) &&
-		       strchr(colon + 1, ':')
-		   ? colon
-		   : line;
+	return (line[0] == '/' || line[0] == '.') && colon && strchr(colon + 1, ':') ? colon : line;
 }
 
 static const char *explain_denial(const struct setup *setup, size_t number, const char *line)
@@ -163,7 +160,7 @@ static const char *explain_denial(const struct setup *setup, size_t number, cons
 	 * An error message can contain several paths. Use the last one that the sandbox blocks,
 	 * because earlier paths usually name the program.
 	 */
-	for (const char *at = skip_script_name(line); *(at += strspn(at, SEPARATORS)) != '\0';) {
+	for (const char *at = skip_program(line); *(at += strspn(at, SEPARATORS)) != '\0';) {
 		const size_t len = strcspn(at, is_delimited(line, at) ? DELIMITERS : SEPARATORS);
 		const char *word = pool_copy(setup->pool, at, len);
 		const char *path =

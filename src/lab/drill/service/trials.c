@@ -220,10 +220,9 @@ static void append_advice(
 		error_append(err, " " CLOSING_PORT " Set that option on the listening socket.",
 		    facts->closing_port);
 	} else if (is_first) {
-		error_append(err, " %s", advise_on_first(facts->obstacle));
-		if (blocked)
-			error_append(err, " %s", blocked);
-		else if (!setup->request->has_network && facts->obstacle != OBSTACLE_BAD_REQUEST)
+		error_append(err, " %s", blocked ? blocked : advise_on_first(facts->obstacle));
+		if (!blocked && !setup->request->has_network &&
+		    facts->obstacle != OBSTACLE_BAD_REQUEST)
 			error_append(err, " The service ran in a private network. If it needs "
 					  "another server, such "
 					  "as a database, add --network.");
