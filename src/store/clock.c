@@ -235,25 +235,21 @@ int store_clock_last_seen(struct store *store, int64_t *monotonic, struct error 
 int store_clock_resume(struct store *store, int64_t monotonic, struct error *err)
 {
 	struct clock_mark now;
-	int64_t offset = 0;
 	int rc;
 
 	assert(store->state == STORE_WRITING);
-	/* After a pause, each new date needs its own row (see date.c), so ignore a tiny one. */
-	if (monotonic <= 0 || monotonic > SETBACK_MAX ||
-	    llabs(store_monotonic_now(store) - monotonic) <= SLACK)
+	if (monotonic <= 0 || monotonic > SETBACK_MAX)
 		return 0;
-	rc = store_clock_offset(store, &offset, err);
-	if (!rc)
-		rc = date_freeze_default(store, err);
-	if (rc)
-		return rc;
-	read_system_clock(store);
+	update_now(store);
 	now = store->machine;
 	now.machine = store->machine_now;
-	now.setback = monotonic - offset - now.machine;
+	now.setback = monotonic - store->now;
+	/* After a pause, each new date needs its own row (see date.c), so ignore a tiny one. */
+	if (llabs(now.setback - store->clock.mark.setback) <= SLACK)
+		return 0;
+	rc = date_freeze_default(store, err);
 	store->now_is_known = false;
-	return write_mark(store, &now, err);
+	return rc ? rc : write_mark(store, &now, err);
 }
 
 void store_pretend_now(struct store *store, int64_t monotonic)

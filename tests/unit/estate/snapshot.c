@@ -217,7 +217,7 @@ START_TEST(a_file_that_was_changed_is_refused)
 	}
 	ck_assert_int_eq(secret_append(&file, "x", 1), 0);
 	write_file(&file, file.len);
-	expect_refusal("extra data at the end");
+	expect_refusal("checksum doesn't match");
 	secret_done(&file);
 }
 END_TEST
