@@ -5,11 +5,9 @@ A valid file must be read with the correct value. When a file is rejected, the e
 converts it. The test runs that command unchanged, and checks that the converted file is accepted.
 """
 
-import base64
 import re
 import shutil
 import sys
-import unittest
 
 import lab
 from lab import ADMIN, ALICE, LabTest
@@ -46,8 +44,7 @@ SOUND = {
     "beside its request": "openssl req -in rsa.csr -pubkey",
     "twice": "cat rsa.pub rsa.pub",
     "PowerShell's UTF-16": "{ printf '\\377\\376'; sed 's/$/\\r/' rsa.pub | iconv -t UTF-16LE; }",
-    "UTF-16 without a mark": "iconv -t UTF-16BE rsa.pub",
-    "UTF-32": "iconv -t UTF-32 rsa.pub",
+    "after text in Latin-1": "{ printf 'friendlyName: M\\374ller\\n'; cat rsa.pub; }",
     "a byte-order mark": "{ printf '\\357\\273\\277'; cat rsa.pub; }",
     "old Macs' line ends": "tr '\\n' '\\r' <rsa.pub",
     "Windows' line ends": "sed 's/$/\\r/' rsa.pub",
@@ -84,9 +81,6 @@ KEYS = {
     "parameters-for-import.json": (
         "openssl pkey -pubin -in rsa.pub -outform DER | base64 -w0 | jq -R '{ImportToken: \"AA==\", PublicKey: .}' >{}",
         "the file is JSON with a public key", "jq"),
-    "rsa.jwk": ("""n=$(openssl rsa -pubin -in rsa.pub -modulus -noout | cut -d= -f2 | basenc -d --base16 | basenc -w0 \\
-                   --base64url | tr -d =) && jq -n --arg n "$n" '{kty: "RSA", e: "AQAB", n: $n}' >{}""",
-                "the file is a JSON Web Key", "jq"),
     "private.pem": ("cat rsa.key >{}", "the file contains a private key, not a public key", "openssl"),
     "traditional.pem": ("openssl rsa -in rsa.key -traditional -out {}",
                         "the file contains a private key, not a public key",
@@ -118,19 +112,21 @@ KEYS = {
     "store.jks": ("keytool -importkeystore -srckeystore rsa.p12 -srcstorepass secret -deststoretype JKS "
                   "-destkeystore {} -deststorepass secret 2>&1", "the file is a Java keystore", "keytool"),
     "pem.base64": ("base64 rsa.pub >{}", "the file is base64-encoded PEM", "base64"),
-    "secret.yaml": ("printf 'data:\n  k.pub: %s\n' \"$(base64 -w0 rsa.pub)\" >{}",
-                    "the file is text that contains base64-encoded PEM",
-                    "base64"),
-    "secret.json": ("jq -n --arg k \"$(base64 -w0 rsa.pub)\" '{data: {k: $k}}' >{}",
-                    "the file is text that contains base64-encoded PEM",
-                    "jq"),
     "rsa.pub.gz": ("gzip -c rsa.pub >{}", "the file is compressed with gzip", "gzip"),
 }
 
-# Ed25519 keys in OpenSSH format are a separate case, because ssh-keygen can't convert them to PEM.
-ED25519_KEYS = {
-    "id_ed25519": ("ssh-keygen -q -t ed25519 -N '' -f {}", "the file is an OpenSSH private key, not a public key"),
-    "id_ed25519.pub": ("true", "the file is an OpenSSH public key, not PEM"),
+# Files that no standard command converts. The entries have the same format as in KEYS.
+ASK = "Ask the file's provider for a public key in PEM"
+NOT_TEXT = "the file is not in PEM format, and line 1 is not valid UTF-8 text. Save the file as UTF-8"
+WITHOUT_COMMAND = {
+    "id_ed25519": ("ssh-keygen -q -t ed25519 -N '' -f {}",
+                   f"the file is an OpenSSH Ed25519 private key, not a public key. {ASK}", "ssh-keygen"),
+    "id_ed25519.pub": ("true", f"the file is an OpenSSH Ed25519 public key, not PEM. {ASK}", "ssh-keygen"),
+    "rsa.jwk": ("""jq -n '{kty: "RSA", e: "AQAB", n: "AQAB"}' >{}""", f"the file is a JSON Web Key. {ASK}", "jq"),
+    "secret.yaml": ("printf 'data:\n  k.pub: %s\n' \"$(base64 -w0 rsa.pub)\" >{}",
+                    f"the file is text that contains base64-encoded PEM. {ASK}", "base64"),
+    "unmarked": ("iconv -t UTF-16BE rsa.pub >{}", NOT_TEXT, "iconv"),
+    "utf-32": ("iconv -t UTF-32 rsa.pub >{}", NOT_TEXT, "iconv"),
 }
 
 # Files that are rejected as mutual TLS trust anchors. The entries have the same format as in KEYS.
@@ -144,8 +140,6 @@ CERTIFICATES = {
     "root.p12": ("cat rsa.p12 >{}", "the file is a PKCS #12 keystore", "openssl"),
     "root.jks": ("keytool -importcert -noprompt -alias root -file rsa.crt -storetype JKS -keystore {} "
                  "-storepass secret 2>&1", "the file is a Java keystore", "keytool"),
-    "secret.yaml": ("printf 'data:\n  tls.crt: %s\n  tls.key: %s\n' \"$(base64 -w0 rsa.crt)\" "
-                    "\"$(base64 -w0 rsa.key)\" >{}", "the file is text that contains base64-encoded PEM", "base64"),
     "root.base64": ("openssl x509 -in rsa.crt -outform DER | base64 >{}",
                     "the file is a certificate in plain base64, without PEM's BEGIN and END lines", "openssl"),
 }
@@ -219,7 +213,7 @@ class KeyFilesTest(LabTest):
                 self.assert_key(self.import_key("advised.pem"))
 
     def test_advice_for_files_from_windows(self):
-        names = ("cert.pem", "key of AWS CLI", "rsa.jwk", "id_rsa.pub", "id_rsa", "pem.base64")
+        names = ("cert.pem", "key of AWS CLI", "id_rsa.pub", "id_rsa", "pem.base64")
         for name, cause in self.samples({name: KEYS[name] for name in names}):
             for encoding in "UTF-8", "UTF-16LE":
                 with self.subTest(name, encoding=encoding):
@@ -227,6 +221,8 @@ class KeyFilesTest(LabTest):
                                       f"iconv -f UTF-8 -t {encoding} >'from windows'")
                     text = self.import_key("from windows").data
                     self.assertIn(cause, text)
+                    if "First save the file as UTF-8, with LF line endings and no byte order mark" in text:
+                        self.estate.shell(f"install -m 600 {quote(name)} 'from windows'")
                     self.estate.shell(text.split(", run: ")[1] + " >advised.pem")
                     self.assertEqual(self.estate.read("advised.pem"), self.estate.read("rsa.pub"))
 
@@ -241,16 +237,10 @@ class KeyFilesTest(LabTest):
         estate.shell(command)
         self.assertEqual(estate.read("my ca"), estate.read("ca.pem"))
 
-    @unittest.skipUnless(shutil.which("ssh-keygen"), "there is no ssh-keygen")
-    def test_advice_for_ed25519(self):
-        for name, (script, cause) in ED25519_KEYS.items():
-            self.estate.shell(script.replace("{}", name))
+    def test_formats_without_a_standard_command_are_named(self):
+        for name, cause in self.samples(WITHOUT_COMMAND):
             with self.subTest(name):
-                command = self.advice(self.import_key(name, "ec-public").data, cause, PRINTS)[1]
-                self.estate.shell(f"{{ {command}; }} >advised.pem")
-                point = self.import_key("advised.pem", "ec-public").data["key"]["attributes"]["ec-point"]
-                line = self.estate.read("id_ed25519.pub").split()[1]
-                self.assertEqual(point[-64:], base64.b64decode(line)[-32:].hex())
+                self.assertEqual(self.import_key(name).data, f"Invalid PEM file {name}: {cause}")
 
     def test_advice_for_trust_anchors(self):
         for name, cause in self.samples(CERTIFICATES):

@@ -89,8 +89,7 @@ LOGS = {
     "ssm-in-log": lambda text: prefixed(STAMP + " ")(ssm(text)).encode("utf-16"),
     "ansible": lambda text: ansible(stdout=text, stdout_lines=text.splitlines()),
     "ansible-lines": lambda text: ansible(**{"result.stdout_lines": text.splitlines()}),
-    **{name: lambda text, name=name: text.encode(name)
-       for name in ("utf-8-sig", "utf-16", "utf-16-le", "utf-16-be", "utf-32", "cp1252")},
+    **{name: lambda text, name=name: text.encode(name) for name in ("utf-8-sig", "utf-16")},
 }
 
 # Transformations after which JSON output can still be recovered.
@@ -107,7 +106,8 @@ WHOLE = {
     "aligned-prefix": prefixed("[{number:5}] "),
     "padded-prefix": lambda text: prefixed("bastion: ")(LOGS["padded"](text)),
     "web-page": lambda text: text.replace("  ", "\u00a0 "),
-    "mixed": appended("utf-8", "utf-16", "cp1252", "utf-16-le", "utf-8-sig"),
+    "appended-utf-8": appended("utf-8", "utf-8-sig"),
+    "appended-utf-16": appended("utf-16"),
     "compact": lambda text: "".join(json.dumps(each, separators=(",", ":")) for each in answers(text)),
     "slurped": lambda text: json.dumps(answers(text), indent="\t", sort_keys=True),
     "jq-data": edited(lambda data: data),
@@ -124,6 +124,9 @@ LOSSY = {
     "jq-keys": (edited(lambda data: data["matched_keys"]), "no complete key list"),
     "jq-select": (edited(lambda data: {**data, "matched_keys": data["matched_keys"][:1]}), "contains only"),
     "grep-v": (lambda text: re.sub(r'.*"extractable".*\n', "", text), "show this key attribute"),
+    **{name: (lambda text, name=name: (text + "\xe9").encode(name), "Save the file as UTF-8")
+       for name in ("utf-16-le", "utf-16-be", "utf-32", "cp1252")},
+    "mixed": (appended("utf-8", "utf-16"), "Save the file as UTF-8"),
     "gzip": (lambda text: gzip.compress(text.encode()), "gzip archive"),
     "empty": (lambda text: "", "the file is empty"),
     "csv": (lambda text: "reference,label\n0x7,data\n", "output that localhsm recognizes"),

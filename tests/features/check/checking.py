@@ -86,6 +86,11 @@ def collect(estate, *names, regions=()):
                "lists", env={"XDG_STATE_HOME": estate.path("state")})
 
 
+def repair_of(finding):
+    """Returns a finding's repair command, whether it is for a shell or for a session, or "" if there is none."""
+    return finding.get("command") or finding.get("session-command", "")
+
+
 def facts(report):
     """Returns the report's findings about the cluster, without those about missing or outdated inventory files."""
     return {(each["rule"], each["severity"], each["subject"]) for each in report["findings"]

@@ -6,6 +6,7 @@ import html.parser
 import io
 import os
 import re
+import time
 
 import lab
 import lists
@@ -38,14 +39,24 @@ class Page(html.parser.HTMLParser):
 class CommandTest(lab.LabTest):
     def setUp(self):
         self.estate = self.lab.estate("none")
+        self.certificate = self.estate.shell("openssl req -x509 -newkey ed25519 -nodes -keyout /dev/null -days 3650 "
+                                             "-subj /CN=cluster").stdout
         self.save(["orders", "old export", "bob's", "größe", "cluster-certificate",
                    *(f"tenant-{number}" for number in range(5))])
 
     def save(self, labels, cluster=CLUSTER):
         """Writes an inventory that has one admin, and one extractable key for each label."""
-        users = [lists.user("admin", "admin"), lists.user("alice", "crypto-user")]
+        users = [{**lists.user(name, role), "quorum": []}
+                 for name, role in (("admin", "admin"), ("alice", "crypto-user"))]
         keys = [lists.key(reference(number), label) for number, label in enumerate(labels)]
-        lists.write(self.estate.path("lists", cluster), lists.collected(cluster, users, keys, HsmType="hsm2m.medium"))
+        for key in keys:
+            key["key-info"]["key-quorum-values"] = {"manage-key-quorum-value": 0, "use-key-quorum-value": 0}
+        backup = {"BackupId": cluster.replace("cluster", "backup"), "ClusterId": cluster, "BackupState": "READY",
+                  "CreateTimestamp": time.time()}
+        lists.write(self.estate.path("lists", cluster), {
+            **lists.collected(cluster, users, keys, HsmType="hsm2m.medium",
+                              Certificates={"ClusterCertificate": self.certificate}),
+            "backups.json": {"Backups": [backup]}, "key-stores.json": {"CustomKeyStores": []}})
 
     def check(self, *words, ignore=None):
         if ignore is not None:
@@ -88,7 +99,7 @@ class CommandTest(lab.LabTest):
         self.assertEqual([line for line in text.splitlines()[:-1] if len(line) > 80 and not re.match(
             r" +(\w+=\S+ )*(cloudhsm-cli|aws|localhsm) ", line)], [])
         self.assertEqual(text.splitlines()[-2:], ["", verdict])
-        self.assertRegex(verdict, r"^Passed with 1 warning and \d+ advisory findings\. Some rules could not be")
+        self.assertRegex(verdict, r"^Passed with 1 warning and \d+ advisory findings\.$")
 
     def test_a_pass_with_a_warning_is_not_green(self):
         self.assertIn("\x1b[33mPassed with 1 warning", self.on_terminal())
@@ -179,7 +190,7 @@ class CommandTest(lab.LabTest):
 
     def test_ignore_file_encodings_and_line_endings(self):
         text = f"# accepted\n\n  {RULE}\tgröße\u00a0 # why not  \n"
-        for encoding, newline in ("utf-8-sig", "\r\n"), ("utf-16", "\r\n"), ("utf-16-be", "\n"), ("utf-8", "\r"):
+        for encoding, newline in ("utf-8-sig", "\r\n"), ("utf-16", "\r\n"), ("utf-8", "\r"):
             with self.subTest(encoding=encoding):
                 self.assertEqual(self.ignored(text.replace("\n", newline).encode(encoding)),
                                  [(CLUSTER, "größe", "why not")])
@@ -193,7 +204,22 @@ class CommandTest(lab.LabTest):
                              (b"one-admin 'a b'why", "Add a space"), (b"one-admin \xe4 why", "not valid UTF-8")):
             with self.subTest(entry=entry):
                 self.assertRefused(self.check(ignore=b"# first\r\n\r\n" + entry), re.compile(", line 3: .*" + words))
-        self.assertRefused(self.check(ignore=b"one-admin * a\0b"), re.compile("NUL byte"))
+        self.assertRefused(self.check(ignore=b"one-admin * a\0b"), re.compile(", line 1: .* Save the file as UTF-8"))
+        for encoding in "utf-16-be", "utf-32":
+            self.assertRefused(self.check(ignore="one-admin * why".encode(encoding)), re.compile("as UTF-8"))
+
+    def test_ignore_entry_can_name_a_damaged_file_in_the_directory_of_a_cluster(self):
+        self.save(["orders"], NEW_CLUSTER)
+        self.estate.write(f"lists/{NEW_CLUSTER}/notes", "")
+        finding, = (each for each in self.check().data["findings"] if each["severity"] == "critical")
+        self.assertEqual(finding["subject"], f"{NEW_CLUSTER}/notes")
+        self.assertEqual(self.check(ignore=f"damaged-list {finding['subject']} known").status, 0)
+
+    def test_the_old_name_of_the_inventory_option_is_refused(self):
+        for command in "check", "plan", "verify":
+            result = self.estate.run("localhsm", command, "--lists", "lists")
+            self.assertEqual(result.status, 2)
+            self.assertRegex(result.stderr, "tip: .*--inventory")
 
     def test_check_does_not_pass_without_clusters(self):
         self.assertEqual(self.estate.run("localhsm", "check").status, 1)

@@ -144,7 +144,7 @@ def can_restore(estate, cluster):
         return works(estate, "cloudhsmv2", "create-hsm", "--cluster-id", cluster["ClusterId"], "--availability-zone",
                      min(cluster["SubnetMapping"]))
     backups = estate.lab_command("cloudhsmv2", "describe-backups").answer["Backups"]
-    return any(works(estate, "cloudhsmv2", "create-cluster", "--hsm-type", cluster["HsmType"], "--mode", "FIPS",
+    return any(works(estate, "cloudhsmv2", "create-cluster", "--hsm-type", "hsm2m.medium", "--mode", "FIPS",
                      "--subnet-ids", *cluster["SubnetMapping"].values(), "--source-backup-id", backup["BackupId"])
                for backup in backups)
 

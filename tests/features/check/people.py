@@ -13,7 +13,7 @@ import shutil
 import subprocess
 
 import recipes
-from checking import role_of
+from checking import repair_of, role_of
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import padding, utils
 from lab import PASSWORD
@@ -213,7 +213,7 @@ def type_once(estate, known, finding, password):
 
     If the command sets a password, it uses the affected user's current password.
     """
-    command, name = finding.get("session-command", finding["command"]), finding.get("run-as")
+    command, name = repair_of(finding), finding.get("run-as")
     new = known.people.get(subject_of(command), Person()).passwords[0]
     if "session-command" not in finding:
         login = {"CLOUDHSM_ROLE": role_of(name), "CLOUDHSM_PIN": f"{name}:{password}"} if name else {}
@@ -227,8 +227,8 @@ def type_once(estate, known, finding, password):
             return bool(session.ask(command))
         barred = set(re.findall(r"Don't ask user (\w+) to approve", finding["message"]))
         if role_of(name) == "admin":
-            # In strict mode, a rejected token still changes the HSMs that require no approval. Like a real operator,
-            # ask only the admins who have a signing key.
+            # A rejected token still changes the HSMs that require no approval. Like a real operator, ask
+            # only the admins who have a signing key.
             registered = {user["username"] for user in session.ask("user list")["users"] if user["quorum"]}
             signers = registered.intersection(known.of_role("admin")) - barred
             return bool(session.approved(command, finding["approval"], sorted(signers)))
@@ -253,10 +253,10 @@ def follow(estate, known, finding):
         return False
 
     newest, *older = known.people.setdefault(name, Person()).passwords
-    if subject_of(finding["command"]) == name:
+    if subject_of(repair_of(finding)) == name:
         for password in older:
             insist(password)
     has_worked = insist(newest, *older)
-    if has_worked and subject_of(finding["command"]):
-        known.people.setdefault(subject_of(finding["command"]), Person())
+    if has_worked and subject_of(repair_of(finding)):
+        known.people.setdefault(subject_of(repair_of(finding)), Person())
     return has_worked

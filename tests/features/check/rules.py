@@ -13,7 +13,8 @@ import advice
 import lab
 import lists
 import recipes
-from checking import AES, Away, check, collect, describe, facts, hsms, lock, login, role_of, session, unchecked
+from checking import (AES, Away, check, collect, describe, facts, hsms, lock, login, repair_of, role_of, session,
+                      unchecked)
 from lab import PASSWORD
 from signing import pin
 from terminal import Terminal
@@ -120,7 +121,7 @@ class Case(lab.LabTest):
         self.assertEqual("quorum token file with --approval" in finding["message"], bool(approval), finding)
         self.assertEqual(finding.get("approval"), approval[0] if approval else None)
         if approval:
-            password = f" --password {PASSWORD}" if "password" in finding["command"] else ""
+            password = f" --password {PASSWORD}" if "password" in repair_of(finding) else ""
             self.approved(name, finding["session-command"] + password, *approval)
         else:
             self.type(finding["command"], pin(name, role_of(name)) if name else {})
@@ -128,7 +129,7 @@ class Case(lab.LabTest):
 
     def waits(self, *arguments, **more):
         """Like finds(), but also asserts that the finding has no repair command."""
-        self.assertNotIn("command", self.finds(*arguments, **more))
+        self.assertFalse(repair_of(self.finds(*arguments, **more)))
 
     def type(self, command, user):
         """Runs a shell command on a terminal, and enters the test password at each password prompt."""
@@ -265,7 +266,7 @@ class Rules(Case):
             lock(self.estate, name)
         self.quiet("admins-locked")
         lock(self.estate, "officer2")
-        self.assertNotIn("command", self.finds("admins-locked", "critical", says="backup"))
+        self.assertFalse(repair_of(self.finds("admins-locked", "critical", says="backup")))
         self.listed("admins-locked")
 
     def test_truncated_inventory_file_is_treated_as_incomplete(self):
@@ -735,6 +736,17 @@ class Rules(Case):
             self.localhsm(f"set {quota} --number 3")
             self.repair(self.finds("two-hsms", "advice"))
 
+    def test_an_hsm_that_is_being_deleted_is_no_reason_to_raise_a_quota(self):
+        for quota in "quota-hsms", "quota-hsms-per-cluster":
+            self.on("three")
+            self.localhsm(f"set {quota} --number 3")
+            self.localhsm("set lag realistic")
+            self.localhsm(f"cloudhsmv2 delete-hsm --cluster-id {self.cluster} --hsm-id {hsms(self.estate)[0]}")
+            finding = self.finds("two-hsms", "advice", says="Wait for the operation to finish")
+            self.assertNotIn(quota, finding["message"])
+            self.type(finding["command"], {})
+            self.repair(self.finds("two-hsms", "advice"))
+
     def test_combined_repairs_stay_within_the_hsm_quota(self):
         self.on("single")
         for quota, commands in (2, 1), (6, 2):
@@ -751,7 +763,7 @@ class Rules(Case):
         self.estate.up("fourth", "--hsms", "1")
         self.estate.shell("mkdir lists; localhsm cloudhsmv2 describe-clusters >lists/clusters.json")
         for finding in self.of("two-hsms", report=check(self.estate, "--inventory", "lists")):
-            self.assertNotIn("command", finding)
+            self.assertFalse(repair_of(finding))
             self.assertIn("default quota is 6", finding["message"])
 
     def test_one_zone(self):
@@ -762,7 +774,7 @@ class Rules(Case):
         self.repair(self.finds("one-zone", "warning", says=zone))
         self.on("initialized").ask("cluster", "activate", "--password", PASSWORD)
         self.repair(self.finds("one-hsm", "warning"))
-        self.assertNotIn("command", self.finds("one-zone", "warning", says="more subnets"))
+        self.assertFalse(repair_of(self.finds("one-zone", "warning", says="more subnets")))
 
     def test_one_hsm_while_another_is_created(self):
         self.on("single")
@@ -820,7 +832,7 @@ class Rules(Case):
         backup = self.backups()[0]
         source, = self.localhsm("cloudhsmv2 describe-clusters").answer["Clusters"]
         zone, subnet = min(source["SubnetMapping"].items())
-        clone = self.localhsm(f"cloudhsmv2 create-cluster --hsm-type {source['HsmType']} --mode {source['Mode']} "
+        clone = self.localhsm(f"cloudhsmv2 create-cluster --hsm-type hsm2m.medium --mode {source['Mode']} "
                               f"--subnet-ids {subnet} --source-backup-id {backup}").answer["Cluster"]["ClusterId"]
         self.localhsm("clock advance --by 91d")
         self.finds("no-backup", "critical", says=f"{backup}, is scheduled for deletion")
@@ -867,7 +879,8 @@ class Rules(Case):
         for regions, is_open in ((["us-east-1"], True), (["us-east-1", "eu-west-1"], False)):
             collect(self.estate, regions=regions)
             report = check(self.estate, "--inventory", "lists")
-            self.assertEqual(("backup-copy" in unchecked(report), self.of("backup-copy", report=report)), (is_open, []))
+            self.assertEqual("backup-copy" in [each.get("rule") for each in report["limits"]], is_open)
+            self.assertEqual((self.of("backup-copy", report=report), "backup-copy" in unchecked(report)), ([], False))
 
     def test_backup_copy_age(self):
         self.on("hsm2m")
@@ -900,7 +913,7 @@ class Rules(Case):
 
     def test_no_quorum(self):
         self.on("hsm2m")
-        self.assertNotIn("command", self.finds("no-quorum", "advice", says="at least 3 admins"))
+        self.assertFalse(repair_of(self.finds("no-quorum", "advice", says="at least 3 admins")))
         self.on("three")
         self.listed("no-quorum")
         self.repair(self.finds("no-quorum", "advice"))
@@ -955,7 +968,7 @@ class Rules(Case):
         self.repair(self.finds("extractable-key", "advice", "trio"),
                     "key-management", "alice bob", "--filter attr.label=trio")
         self.do("alice", f"{AES} fixed --attributes modifiable=false")
-        self.assertNotIn("command", self.finds("extractable-key", "advice", "fixed"))
+        self.assertFalse(repair_of(self.finds("extractable-key", "advice", "fixed")))
 
     def test_trusted_key_stays_exportable_with_another_trusted_key(self):
         self.on("hsm2m")
@@ -1052,7 +1065,7 @@ class Rules(Case):
         collect(self.estate, "alice")
         for report in check(self.estate), check(self.estate, "--inventory", "lists"):
             finding, = self.of("trusted-key", "kek", report)
-            self.assertNotIn("command", finding)
+            self.assertFalse(repair_of(finding))
 
     def test_transport_key(self):
         self.on("hsm2m")
@@ -1227,7 +1240,9 @@ class Rules(Case):
         self.estate.shell(f"""mkdir part; localhsm kms describe-custom-key-stores >part/stores.json
             localhsm cloudhsmv2 describe-clusters --filters clusterIds={clone} >part/clusters.json""")
         report = check(self.estate, "--inventory", "part")
-        self.assertEqual((report["counts"]["critical"], "key-store-orphaned" in unchecked(report)), (0, True))
+        self.assertEqual((self.of("key-store-orphaned", report=report), "key-store-orphaned" in unchecked(report)),
+                         ([], True))
+        self.assertIn(store, self.of("missing-list", self.cluster, report)[0]["message"])
 
         self.move_key_store(f"custom-key-store --custom-key-store-id {store}", clone)
         self.quiet("key-store-orphaned")
@@ -1266,15 +1281,15 @@ class Rules(Case):
         collect(self.estate, "admin", "alice", "bob", "carol", "dave", regions=["us-east-1", "eu-west-1"])
 
     def check_lists(self, *words):
-        return self.estate.run("localhsm", "check", "--inventory", "lists", "--fail-on", "warning", *words)
+        return self.estate.run("localhsm", "check", "--inventory", "lists", *words)
 
     def test_damaged_list(self):
         self.collect_whole()
-        whole = self.check_lists()
+        whole = self.check_lists("--fail-on", "warning")
         self.assertEqual((whole.status, whole.data["not-checked"], self.of("missing-list", report=whole.data)),
                          (0, [], []))
         self.assertIn("keys of kmsuser", str(whole.data["limits"]))
-        self.estate.write("accepted", "damaged-list * known")
+        self.estate.write("accepted", "damaged-list * known\nmissing-list * known")
         for path in sorted(pathlib.Path(self.estate.path("lists")).rglob("*.json")):
             text = path.read_text()
             for damaged in "", text[:len(text) // 2]:
@@ -1322,10 +1337,57 @@ class Rules(Case):
         self.collect_whole()
         collect(self.estate, "admin", "alice", "carol", "dave")
         result = self.check_lists()
-        missing = self.of("missing-list", report=result.data)
-        self.assertEqual((result.status, {(each["severity"], each["subject"]) for each in missing}),
-                         (0, {("advice", subject) for subject in ("bob", "keys", "backup-copies")}))
+        missing, = self.of("missing-list", report=result.data)
+        self.assertEqual((result.status, missing["severity"], missing["subject"]), (1, "critical", "bob"))
         self.assertNotRegex(result.stdout, "twin|local replica")
+        self.estate.write("accepted", re.search("add the line '(.*?)'", missing["message"])[1])
+        result = self.check_lists("--ignore", "accepted")
+        self.assertEqual((result.status, result.data["unused-ignores"]), (0, []))
+        self.assertIn("Some rules could not be checked", result.data["verdict"])
+
+    def missing(self, *words):
+        return [each["subject"] for each in self.of("missing-list", report=self.check_lists(*words).data)]
+
+    def test_every_file_that_collect_saves_about_a_cluster_is_required(self):
+        self.on("hsm2m")
+        collect(self.estate, "alice", "bob")
+        self.assertEqual(self.check_lists().status, 0)
+        for name in ("backups", "clusters", "key-stores", "cluster/hsm-info", "cluster/keys", "cluster/quorum-values",
+                     "cluster/trust-anchors", "cluster/users"):
+            with self.subTest(name):
+                os.rename(self.estate.path(f"lists/{name}.json"), self.estate.path("removed"))
+                status = self.check_lists().status
+                os.rename(self.estate.path("removed"), self.estate.path(f"lists/{name}.json"))
+                self.assertEqual(status, 1)
+
+    def test_an_hsm_that_did_not_respond_is_missing_data(self):
+        self.on("three")
+        with Away(self.estate, hsms(self.estate)[2]):
+            collect(self.estate, "alice", "bob", "carol", "dave")
+        self.assertEqual((self.check_lists().status, self.missing()), (1, ["hsms"]))
+
+    def test_a_cluster_that_was_not_collected_is_missing_data(self):
+        self.on("hsm2m")
+        collect(self.estate, "alice", "bob")
+        other = self.estate.up("other")["cluster-id"]
+        self.estate.shell("localhsm cloudhsmv2 describe-clusters >lists/clusters.json")
+        self.assertEqual((self.missing(), self.check_lists("--cluster-id", self.cluster).status), ([other], 0))
+        self.assertIn("'localhsm check' with --cluster-id", self.check_lists().stdout)
+        # Without an HSM, the cluster has no contents that collect could have saved.
+        self.estate.shell(f"""for hsm in $(localhsm cloudhsmv2 describe-clusters --filters clusterIds={other} \\
+                --query 'Clusters[0].Hsms[].HsmId' --output text); do
+            localhsm cloudhsmv2 delete-hsm --cluster-id {other} --hsm-id $hsm; done
+            localhsm cloudhsmv2 describe-clusters >lists/clusters.json""")
+        self.assertEqual(self.missing(), [])
+
+    def test_keys_of_kmsuser_are_a_limit_only_while_the_key_store_is_connected(self):
+        self.on("hsm2m")
+        store = self.make_key_store()
+        collect(self.estate, "admin", "alice", "bob")
+        self.assertEqual(self.missing(), [])
+        self.localhsm(f"kms disconnect-custom-key-store --custom-key-store-id {store}")
+        collect(self.estate, "admin", "alice", "bob")
+        self.assertEqual(self.missing(), ["kmsuser"])
 
 
 class RunningApplications(Case):
@@ -1454,8 +1516,8 @@ class Scenarios(Case):
             users.mfa("admin", "admin")
         finding = self.finds("one-admin", "warning", says="with MFA, so enter the command in")
         line = "user create --username admin2 --role admin"
-        self.assertEqual((finding["session-command"], finding["command"]), (line, f"cloudhsm-cli {line}"))
-        self.assertIn(f"cloudhsm-cli {line}", self.estate.run("localhsm", "check", "--output", "csv").stdout)
+        self.assertEqual((finding["session-command"], finding.get("command")), (line, None))
+        self.assertIn(f",{line},", self.estate.run("localhsm", "check", "--output", "csv").stdout)
         warning, = (each for each in self.estate.run("localhsm", "doctor").data["checks"] if line in each["message"])
         self.assertTrue(warning["command"].endswith("cloudhsm-cli interactive"), warning)
 
@@ -1469,8 +1531,10 @@ class Scenarios(Case):
 
         self.on("hsm2m")
         finding = repair_with(admin="inconsistent")
-        self.assertNotIn("command", finding)
+        self.assertFalse(repair_of(finding))
         self.assertIn("user admin, who has MFA on only some HSMs", finding["message"])
+        self.assertIn("also removes the user's signing key", self.of(
+            "inconsistent-user", report=check(self.estate, "--inventory", "saved"))[0]["message"])
         self.assertIn("command as user officer.", repair_with(admin="inconsistent", officer="enabled")["message"])
         self.assertIn("command as an admin.", repair_with(admin="enabled", officer="enabled")["message"])
 

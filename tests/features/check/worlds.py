@@ -14,7 +14,9 @@ runs that many seeds instead of the fixed ones, starting at LOCALHSM_TEST_SEED.
 
 import collections
 import copy
+import json
 import os
+import pathlib
 import random
 import re
 import shutil
@@ -22,7 +24,7 @@ import sys
 
 import lab
 import recipes
-from checking import AES, COLLECT, role_of
+from checking import AES, COLLECT, repair_of, role_of
 from mishaps import FAR_REGION, SOUND_WORLDS, draw, make_world
 from oracle import MIXED, find_truth
 from people import FIRST_KEY, OTHER_KEY, State, follow
@@ -79,6 +81,24 @@ def is_disclaimed(listed, own, ability):
     """Returns whether the inventory's report admits that damaged or unavailable data could hide this failure."""
     return (any(each["rule"] == "damaged-list" for each in listed["findings"]) or
             bool(reporting(own, ability) & {each.get("rule") for each in listed["limits"]}))
+
+
+def is_about_the_inventory(finding):
+    return finding["rule"] in ("damaged-list", "missing-list")
+
+
+def is_whole(directory):
+    """Returns whether an inventory has everything that the collect script could have saved."""
+    def load(name):
+        return json.loads(pathlib.Path(directory, name).read_text())
+
+    # Only KMS can list the keys of kmsuser, unless the key store is disconnected.
+    has_store = any(store["ConnectionState"] != "DISCONNECTED" for store in load("key-stores.json")["CustomKeyStores"])
+    if any(not (has_store and gap.get("keys-of") == "kmsuser") for gap in load("gaps.json")["collect-gaps"]):
+        return False
+    active = [hsm for cluster in load("clusters.json")["Clusters"] for hsm in cluster["Hsms"]
+              if hsm["State"] == "ACTIVE"]
+    return len(load("cluster/hsm-info.json")["data"]["hsms"]) >= len(active)
 
 
 def is_refuted(finding, known, can):
@@ -162,6 +182,7 @@ class Trial:
         state.restore()
         own = self.check()
         listed = self.check_lists() if with_lists else None
+        was_whole = with_lists and is_whole(self.estate.path("lists"))
 
         def missed(truth):
             lost = owed(self.known) - truth.can - gone(self.known, truth)
@@ -173,29 +194,35 @@ class Trial:
         self.faults += [("false pass", *each) for each in missed(truth)]
         for place, report in ((where, own), ("lists", listed))[:1 + with_lists]:
             self.faults += [("false alarm", place, each["rule"], each["message"]) for each in report["findings"]
-                            if each["severity"] == "critical" and is_refuted(each, self.known, truth.can)]
+                            if each["severity"] == "critical" and not is_about_the_inventory(each) and
+                            is_refuted(each, self.known, truth.can)]
+        if listed:
+            gaps = [each["message"] for each in listed["findings"]
+                    if is_about_the_inventory(each) and each["severity"] == "critical"]
+            if was_whole == bool(gaps):
+                self.faults.append(("false alarm" if gaps else "false pass", "lists", "inventory", gaps))
         return truth, own, listed
 
     def paste(self, finding, where):
         self.counts["commands"] += 1
         if not follow(self.estate, self.known, finding):
-            self.faults.append(("failing repair", where, finding["rule"], finding["command"]))
+            self.faults.append(("failing repair", where, finding["rule"], repair_of(finding)))
         if finding["rule"] == "no-quorum":
             self.known.quorum.pop("user", None)
             self.known.quorum.pop("quorum", None)
 
     def weigh(self, before, done, where):
         """Records a failure if the repair commands in 'done' broke anything that worked in 'before'."""
-        state, with_backups = State(self.estate), any("cloudhsmv2" in each["command"] for each in done)
+        state, with_backups = State(self.estate), any("cloudhsmv2" in repair_of(each) for each in done)
         before = copy.copy(before)
         before.can = {each for each in before.can if with_backups or each[0] != "restore"}
         # Admins who get control back by deleting an HSM must also be able to meet the quorum for quorum values.
-        if any("delete-hsm" in each["command"] for each in done) and (
+        if any("delete-hsm" in repair_of(each) for each in done) and (
                 ("service", "user") in find_truth(state, self.known, False).can):
             before.can.add(("service", "quorum"))
         after = self.truth(state, lambda truth: harm(self.known, before, truth), with_backups)
         if lost := harm(self.known, before, after):
-            self.faults.append(("harmful repair", where, sorted(lost), [each["command"] for each in done]))
+            self.faults.append(("harmful repair", where, sorted(lost), [repair_of(each) for each in done]))
 
     def repair(self, state, truth, repairs, where, orders):
         """Runs the repair commands in several orders, each from 'state'. The result of the last order stays."""
@@ -216,8 +243,8 @@ class Trial:
         done = []
         for _ in range(ROUNDS):
             repairs = commands_of(self.check())
-            self.faults += [("broken promise", each["rule"], each["command"]) for each in repairs
-                            if any(each["message"] == earlier["message"] and each["command"] == earlier["command"] and
+            self.faults += [("broken promise", each["rule"], repair_of(each)) for each in repairs
+                            if any(each["message"] == earlier["message"] and repair_of(each) == repair_of(earlier) and
                                    each["subject"] == earlier["subject"] for earlier in last)]
             if not repairs or self.faults:
                 break
@@ -225,7 +252,7 @@ class Trial:
                 self.paste(finding, "later")
             done, last = done + repairs, repairs
         else:
-            self.faults.append(("endless repairs", [each["command"] for each in last]))
+            self.faults.append(("endless repairs", [repair_of(each) for each in last]))
         if done:
             self.weigh(truth, done, "later")
         return self.judge(State(self.estate), "after the repairs", False)[0]
@@ -247,7 +274,7 @@ class Trial:
 
 def commands_of(report):
     """Returns the report's findings that have a repair command, with only one finding for each distinct command."""
-    return list({each["command"]: each for each in report["findings"] if "command" in each}.values())
+    return list({repair_of(each): each for each in report["findings"] if repair_of(each)}.values())
 
 
 def shrink(made, name, mishaps, trial, ignore=""):
@@ -331,7 +358,7 @@ class Worlds(lab.LabTest):
         truth = trial.truth(State(trial.estate), lambda truth: truth.seen.get(label) != MIXED, False)
         self.assertEqual(truth.seen.get(label), MIXED)
 
-    def test_hsm_is_replaced_only_after_the_others_share_a_trust_anchor(self):
+    def test_replacement_of_an_hsm_without_a_trust_anchor_accepts_clients(self):
         trial = Trial(self.lab, "guarded", [])
         world = trial.world
         for hsm, change in zip(world.hsms(), (world.enforce, world.drop_anchor)):
@@ -339,10 +366,6 @@ class Worlds(lab.LabTest):
             change()
             world.localhsm("fault clear")
         finding, = (each for each in trial.check()["findings"] if each["rule"] == "mtls-anchor")
-        self.assertNotIn("command", finding)
-        self.assertIn("First register the same valid trust anchor", finding["message"])
-        world.admin("cluster mtls register-trust-anchor --path root.crt", "cluster")
-        finding, = (each for each in trial.check()["findings"] if "command" in each)
         self.assertTrue(follow(trial.estate, trial.known, finding))
         self.assertEqual(trial.check()["counts"]["critical"], 0)
 
@@ -374,7 +397,7 @@ class Worlds(lab.LabTest):
         world.lock("admin")
         world.localhsm("fault clear")
         finding, = (each for each in trial.check()["findings"] if each["rule"] == "admins-locked")
-        self.assertNotIn("command", finding)
+        self.assertFalse(repair_of(finding))
         self.assertIn("enough approvers to meet the quorum for key", finding["message"])
         world.localhsm(f"fault set --hsm-id {first} --kind unreachable")
         world.register("carol", FIRST_KEY)
@@ -394,7 +417,7 @@ class Worlds(lab.LabTest):
         self.assertRegex(str(trial.check()["findings"]), "User erin differs .* rule out .* deleted account")
         for step in "user change-password", "clock advance":
             finding, = (each for each in commands_of(trial.check()) if each["rule"].startswith("inconsistent"))
-            self.assertIn(step, finding["command"])
+            self.assertIn(step, repair_of(finding))
             self.assertTrue(follow(trial.estate, trial.known, finding))
         self.assertNotIn("inconsistent-key", [each["rule"] for each in trial.check()["findings"]])
 
@@ -414,7 +437,7 @@ class Worlds(lab.LabTest):
         self.assertEqual(commands_of(report), [])
         self.assertIn("requires approval from user officer1, whose signing key differs", str(report))
         world.register("officer1", OTHER_KEY)
-        finding, = (each for each in commands_of(trial.check()) if "user delete" in each["command"])
+        finding, = (each for each in commands_of(trial.check()) if "user delete" in repair_of(each))
         self.assertTrue(follow(trial.estate, trial.known, finding))
 
     def test_check_agrees_with_the_oracle_on_generated_clusters(self):

@@ -399,17 +399,38 @@ class CollectTest(Case):
         result, logins = night()
         self.assertEqual((logins, self.keys("new")["listed_by"]), (1, ["alice", "bob"]))
         self.assertGap(result, "an earlier login was rejected", "new")
-        marker = pathlib.Path(re.search("credentials file nightly or remove the file (.*)", result.stderr)[1])
-        self.assertRegex(marker.read_text(),
-                         r"\AA login was rejected with this version of the credentials file: "
-                         r"inode \d+, modified [-\d:.T]+\n\Z")
+        marker = pathlib.Path(re.search("and then remove the file (.*)", result.stderr)[1])
+        self.assertRegex(marker.read_text(), r"\AA login was rejected at [-\d:TZ]+\.\n\Z")
         marker.unlink()
         self.assertEqual([night()[1], night()[1]], [2, 2])
-        # The script can't tell whether piped credentials have changed, so it doesn't retry the rejected login.
-        self.assertEqual([night("cat nightly | sh '{}' --credentials /dev/stdin new")[1] for _ in range(2)], [3, 3])
+        # New credentials might be just as outdated, so only the removal of the marker allows another attempt.
         self.estate.write("nightly", ADMIN + ALICE + BOB)
+        marker.write_text("A login was rejected with this version of the credentials file: inode 1, modified 2026\n")
+        self.assertEqual([night()[1], night("cat nightly | sh '{}' --credentials /dev/stdin new")[1]], [2, 2])
+        marker.unlink()
         self.assertWhole(night()[0], "new")
-        self.assertFalse(marker.exists())
+
+    def test_output_of_the_aws_cli_is_saved_as_utf8_in_every_locale(self):
+        # Like the AWS CLI's own build, this stand-in chooses the encoding by the locale alone.
+        self.wrap("aws", 'case $LC_ALL in *.utf8 | *.UTF-8) ;; *) aws "$@" | iconv -f UTF-8 -t LATIN1; exit; esac')
+        self.estate.lab_command("cloudhsmv2", "tag-resource", "--resource-id", self.cluster,
+                                "--tag-list", "Key=site,Value=Zürich")
+        self.assertWhole(self.collect("new", shell="env LC_ALL=de_DE.ISO-8859-1 sh"), "new")
+        self.assertIn({"Key": "site", "Value": "Zürich"}, self.load("new/clusters.json")["Clusters"][0]["TagList"])
+
+    def test_the_advised_command_converts_an_inventory_in_latin_1(self):
+        self.estate.lab_command("cloudhsmv2", "tag-resource", "--resource-id", self.cluster,
+                                "--tag-list", "Key=site,Value=Zürich")
+        self.assertWhole(self.collect("'my inventory'"), "my inventory")
+        path = pathlib.Path(self.estate.path("my inventory/clusters.json"))
+        text = json.dumps(json.loads(path.read_bytes()), indent=2, ensure_ascii=False)
+        path.write_text(text, "latin-1")
+        result = self.estate.run("localhsm", "check", "--inventory", "my inventory")
+        message, = (each["message"] for each in result.data["findings"] if each["subject"] == "clusters.json")
+        self.assertIn(f"line {text[:text.index('ü')].count(chr(10)) + 1} ", message)
+        self.estate.shell(re.search("run '(iconv .*)'", message)[1])
+        self.assertEqual(path.read_text("utf-8"), text)
+        self.estate.lab_command("check", "--inventory", "my inventory")
 
     def test_only_a_possible_password_rejection_is_recorded(self):
         def refuse(text):

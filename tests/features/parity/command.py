@@ -138,7 +138,7 @@ class ParityTest(LabTest):
         for content, message in [
                 ("", "doesn't contain output from"), (header[:50], "doesn't contain output from"),
                 (header, "no results, because"), (first, "line 1: The file doesn't start with the header"),
-                (gzip.compress(self.text.encode()), "decompress it"),
+                (gzip.compress(self.text.encode()), "Save the file as UTF-8"),
                 (header + first[:90] + "\n" + rest[0], "line 2: The JSON record on this line is incomplete"),
                 (header + "{step}", "line 2: A record in the file isn't valid JSON"),
                 (header + first + first, "line 3: The file contains two results"),
