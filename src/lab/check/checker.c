@@ -267,13 +267,22 @@ void checker_for_each_key(struct checker *checker, uint64_t attributes,
 {
 	const struct inventory *cluster = checker->cluster;
 	size_t unknown = 0;
+	bool has_limit = false;
 
 	for (size_t i = 0; i < cluster->n_keys; i++) {
-		if (check_key_is_known(&cluster->keys[i], attributes))
-			examine(checker, &cluster->keys[i]);
+		const struct key_record *key = &cluster->keys[i];
+
+		if (check_key_is_known(key, attributes))
+			examine(checker, key);
+		else if (cluster->saved.is_from_sdk3 &&
+			 check_key_is_known(key, attributes & ~ATTRIBUTE(MODIFIABLE)))
+			has_limit = true;
 		else
-			unknown += !checker_lacks_key_list(checker, &cluster->keys[i]);
+			unknown += !checker_lacks_key_list(checker, key);
 	}
+	if (has_limit)
+		checker_note_limit(
+		    checker, "The Client SDK 3 tools don't show whether a key is modifiable.");
 	checker_note_unknown_keys(checker, unknown);
 }
 

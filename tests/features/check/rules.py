@@ -1360,6 +1360,22 @@ class Rules(Case):
                 os.rename(self.estate.path("removed"), self.estate.path(f"lists/{name}.json"))
                 self.assertEqual(status, 1)
 
+    def test_a_complete_inventory_from_the_client_sdk_3_tools_passes(self):
+        estate = self.on("sdk3")
+        handle = int(self.do("alice", f"{AES} own")[0]["key"]["key-reference"], 16)
+        estate.shell("""mkdir lists; localhsm kms describe-custom-key-stores >lists/stores
+            for what in clusters backups; do localhsm cloudhsmv2 describe-$what >lists/$what; done""")
+        attributes = [f"getAttribute {handle} {number}" for number in (512, 134, 268, 356, 357, 370, 528)]
+        for name, role, lines in (("admin", "CO", ["listUsers", "getMValue 3", "getMValue 4", "findAllKeys 0 0"]),
+                                  ("alice", "CU", [f"getKeyInfo {handle}", *attributes])):
+            typed = [f"loginHSM {role} {name} {PASSWORD}", *lines]
+            first, *answers = estate.run("cloudhsm_mgmt_util", "/opt/cloudhsm/etc/cloudhsm_mgmt_util.cfg",
+                                         stdin="\n".join(typed) + "\n", check=True).stdout.split("aws-cloudhsm>")
+            estate.write(f"lists/{name}.log", first + "".join(f"aws-cloudhsm>{line}{answer}"
+                                                              for line, answer in zip(typed, answers)))
+        result = self.check_lists()
+        self.assertEqual((result.status, result.data["not-checked"]), (0, []), result.data["not-checked"])
+
     def test_an_hsm_that_did_not_respond_is_missing_data(self):
         self.on("three")
         with Away(self.estate, hsms(self.estate)[2]):
