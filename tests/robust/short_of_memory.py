@@ -63,9 +63,10 @@ class ShortOfMemoryTest(LabTest):
         count = int(self.estate.read("count"))
         for at in range(1, count, 1 if os.environ.get("LOCALHSM_TEST_FULL_SIZE") else count // (4 * SAMPLE)):
             done = self.run_short(at, *words)
-            if done.returncode == 0:
+            if '"findings"' in done.stdout:
                 self.assertEqual(json.loads(done.stdout), whole, at)
             else:
+                self.assertNotEqual(done.returncode, 0, at)
                 self.assertNotIn("damaged", done.stdout + done.stderr, at)
 
 
