@@ -36,7 +36,7 @@ with rejected: session.call("C_Encrypt", b"data", 4, ck.buffer(bytes(64)), ctype
 
     def test_strict_mode_rejects_a_search_before_the_login(self):
         search = "session = module.open()\nwith rejected: session.find({ck.CLASS: ck.PRIVATE_KEY})\n"
-        self.assertEqual("", self.summary(search, prelude=LOAD))
+        self.assertIn("[doubtful-request]", self.summary(search, prelude=LOAD))
         self.estate.lab_command("set", "strict", "on")
         self.assertRegex(self.summary(search, prelude=LOAD),
                          r"Error 1 of 1: C_FindObjectsInit returned CKR_USER_NOT_LOGGED_IN.*\n"

@@ -62,8 +62,8 @@ class RecipeTest(LabTest):
 
     def follow(self, commands):
         """Runs the commands, and checks that the other cluster is unchanged. Returns the new clusters and backups."""
-        self.estate.lab_command("run", "--strict", "--fresh", "--", "bash", "-c", SESSION, "bash", commands,
-                                env={"MODULE": os.environ["LOCALHSM_TEST_PKCS11"]}, timeout=600)
+        self.estate.lab_command("run", "--strict", "--fresh", "--fail-on", "never", "--", "bash", "-c", SESSION, "bash",
+                                commands, env={"MODULE": os.environ["LOCALHSM_TEST_PKCS11"]}, timeout=600)
         self.assertFalse(os.path.exists(self.estate.path("waited")), "a block waited for a state that can't come")
         created = []
         for kind in "clusters", "backups":

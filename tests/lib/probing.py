@@ -34,8 +34,9 @@ def record(estate, level, *options, up="", wrapper=None, env=None):
     if wrapper:
         os.mkdir(estate.path("wrapper"))
         os.chmod(estate.write("wrapper/cloudhsm-cli", wrapper), 0o755)
-    return estate.run("localhsm", "run", "--fresh", "--", "bash", "-c", SCRIPT, PROBE, str(level), *options,
-                      env={"UP": up, **(env or {})}, timeout=600)
+    # The probe sends invalid commands on purpose.
+    return estate.run("localhsm", "run", "--fresh", "--fail-on", "never", "--no-warn", "doubtful-request", "--",
+                      "bash", "-c", SCRIPT, PROBE, str(level), *options, env={"UP": up, **(env or {})}, timeout=600)
 
 
 class Recording:

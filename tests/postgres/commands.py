@@ -357,9 +357,9 @@ class SharingTest(lab.LabTest):
         spare.bind(("127.0.0.1", 0))
         url = f"{self.url},127.0.0.1&port={self.server.port},{spare.getsockname()[1]}"
         self.first.lab_command("join", self.invitation, "--database", url)
-        self.assertFails(self.first, "run", "--", "true", saying="--network.*--snapshot")
+        self.assertFails(self.first, "run", "--", "true", saying="--network.*--strict")
         self.assertIn(self.name, self.first.lab_command("run", "--network", "--", "localhsm", "status").stdout)
-        for words in ["--fresh"], ["--snapshot", snapshot]:
+        for words in ["--fresh"], ["--strict"], ["--snapshot", snapshot]:
             self.assertNotIn("shared", self.first.lab_command("run", *words, "--", "localhsm", "status").data)
 
     def test_drill_cannot_access_the_shared_database(self):

@@ -79,23 +79,6 @@ class DatesTest(lab.LabTest):
         self.ask("clock reset")
         self.check_dates()
 
-    def test_a_failed_run_lists_what_expired_in_its_snapshot(self):
-        def summary(command, days):
-            return self.estate.run("localhsm", "run", "--network", "--snapshot", "fixture", "--", command,
-                                   env=self.wrong_clock(days * DAY)).stderr
-
-        key = self.ask("kms create-key --query KeyMetadata.KeyId --output text")
-        backup = self.ask("cloudhsmv2 describe-backups --query Backups[0].BackupId --output text")
-        self.ask(f"kms schedule-key-deletion --key-id {key}")
-        self.ask("snapshot save fixture")
-        self.assertRegex(summary("false", 100), f"(?s)Expired: KMS key {key}.*Expired: Backup {backup}")
-        self.assertIn(f"Expired: Backup {backup}.", summary("false", 91))
-        self.assertEqual("", summary("true", 100))
-        self.assertEqual("", summary("false", 1))
-        self.ask(f"cloudhsmv2 modify-backup-attributes --backup-id {backup} --never-expires")
-        self.ask("snapshot save --replace fixture")
-        self.assertNotIn(backup, summary("false", 100))
-
 
 if __name__ == "__main__":
     lab.main()

@@ -331,7 +331,8 @@ class Recording(Case):
                                           "OPENSSL_"))]:
             with self.subTest(name):
                 self.begin()
-                self.probe(*self.level_2, "--wait", before=["localhsm", "run", "--guess", name, "--"])
+                self.probe(*self.level_2, "--wait",
+                           before=["localhsm", "run", "--fail-on", "never", "--guess", name, "--"])
                 self.assertNothingLeft()
 
 
