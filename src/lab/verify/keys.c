@@ -522,9 +522,11 @@ static void judge_lost_copy(
 static void fail_left_behind(
     struct verification *verification, const struct planned_key *key, struct row *row)
 {
+	const bool is_listed =
+	    verification->has_kms_list || covers_keys_of(&verification->destination, row->owner);
 	struct row left;
 
-	row->result = key->copy ? RESULT_UNPROVED : RESULT_MISSING;
+	row->result = is_listed && !key->copy ? RESULT_MISSING : RESULT_UNPROVED;
 	row->new_reference = "";
 	row->proof = NULL;
 	row->reason = reason_of(key);
