@@ -113,7 +113,8 @@ static int check_estate(struct join_job *job, struct error *err)
 	if (job->skipped.len > 0)
 		return error_raisef(err, ERR_JOIN,
 		    "Clients cannot use these clusters yet: %s. A cluster must have an HSM and be "
-		    "initialized. Add an HSM to the cluster, and then initialize the cluster",
+		    "initialized. If the cluster has no HSM, add one. When the HSM is ACTIVE, "
+		    "initialize the cluster",
 		    bytes_text(&job->skipped));
 	if (job->cluster_id)
 		return cluster_refuse_unknown(job->cluster_id, err);

@@ -78,9 +78,7 @@ static void report(
 	if (leftovers->unfinished.len > 0) {
 		bytes_append_format(&text,
 		    "These clusters aren't ready to use yet:%s. To remove a cluster that an "
-		    "interrupted command left behind, delete its HSMs with 'localhsm cloudhsmv2 "
-		    "delete-hsm', then run 'localhsm cloudhsmv2 delete-cluster --cluster-id "
-		    "<CLUSTER ID>'",
+		    "interrupted command left behind, run 'localhsm down <CLUSTER ID>'",
 		    bytes_text(&leftovers->unfinished));
 		hint(context, screen, &text);
 	}

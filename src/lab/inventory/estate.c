@@ -141,7 +141,8 @@ int inventory_open_active(struct pool *pool, struct estate *estate, const char *
 		    cluster_state_name(inventory->state), purpose);
 	if (inventory->n_partitions == 0)
 		return error_raisef(err, ERR_LAB,
-		    "Cluster %s has no HSMs. To add one, run 'localhsm cloudhsmv2 create-hsm "
+		    "Cluster %s has no HSMs that are ready. If 'localhsm status' shows that one is "
+		    "being created, wait for it. Otherwise, run 'localhsm cloudhsmv2 create-hsm "
 		    "--cluster-id %s --availability-zone <ZONE> --region %s'",
 		    id, id, inventory->region);
 	return count_keys(inventory, err);
