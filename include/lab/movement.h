@@ -216,8 +216,7 @@ struct downgrade {
 
 /*
  * A user, key, or setting that is missing from a backup or a new HSM, because the data was copied
- * from an HSM that was out of sync with its cluster. localhsm simulates such losses only if the
- * 'strict' setting is on.
+ * from an HSM that was out of sync with its cluster.
  */
 struct movement_loss {
 	enum copy_kind copy;

@@ -2,8 +2,8 @@
  * Describes the data that one HSM is missing, compared with the other HSMs in its cluster. A struct
  * lack represents one missing item, such as a user or a key.
  *
- * This matters for backups. In localhsm's strict mode, a backup copies only one HSM, so a cluster
- * that is restored from the backup is missing the same items as that HSM.
+ * This matters for backups. A backup copies only one HSM, so a cluster that is restored from the
+ * backup is missing the same items as that HSM.
  */
 #ifndef LOCALHSM_LACK_H
 #define LOCALHSM_LACK_H

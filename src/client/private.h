@@ -265,10 +265,10 @@ enum remedy {
 /*
  * A request that is sent to each HSM in turn, in one write transaction.
  *
- * If one HSM returns an error, the request fails, and its changes on the other HSMs are rolled
- * back. The changes are kept instead in these cases:
+ * If one HSM returns an error, the request fails, but the other HSMs keep their changes. A change
+ * to a key is rolled back instead, except in these cases:
  * - 'keep_partial' is set.
- * - Strict mode is on, which makes localhsm follow AWS more closely.
+ * - Strict mode is on.
  * - The error was an injected failure.
  *
  * The two error codes in the fields 'absent' and 'standing' are exceptions. They are ignored if at
