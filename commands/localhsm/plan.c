@@ -95,7 +95,8 @@ static const struct option_spec options[] = {
     [OPT_HSM_TYPE] = {.name = "hsm-type",
 	CHOICES(types),
 	.default_text = "hsm2m.medium",
-	.help = "The HSM type of the destination. This option requires --to cluster"},
+	.help = "The HSM type of the destination. AWS rejects new hsm1.medium clusters. This "
+		"option requires --to cluster"},
     [OPT_MODE] = {.name = "mode",
 	CHOICES(modes),
 	.default_text = "the source's mode",
@@ -128,7 +129,8 @@ static const struct option_spec options[] = {
     [OPT_LEAVE_KEY] = {.name = "leave-key",
 	.type = OPTION_LIST,
 	.metavar = "KEY",
-	.help = "Exclude the keys with these references or labels from the migration"},
+	.help = "Exclude the keys with these references or labels from the migration. The runbook "
+		"and 'localhsm verify' fail if a key that you didn't exclude stays on the source"},
     [OPT_LEAVE_USER] = {.name = "leave-user",
 	.type = OPTION_LIST,
 	.metavar = "USERNAME",
@@ -214,6 +216,7 @@ static struct plan_request request_of(const struct args *args)
 	    .source_id = args_text(args, OPT_SOURCE_CLUSTER_ID),
 	    .destination_id = args_text(args, OPT_DESTINATION_CLUSTER_ID),
 	    .region = args_text(args, OPT_REGION),
+	    .inventory_path = args_text(args, OPT_INVENTORY),
 	    .type = args_choice(args, OPT_HSM_TYPE) == HSM_TYPE_HSM1_MEDIUM ? HSM_TYPE_HSM1_MEDIUM
 									    : HSM_TYPE_HSM2M_MEDIUM,
 	    .mode = args_choice(args, OPT_MODE) == CLUSTER_MODE_NON_FIPS ? CLUSTER_MODE_NON_FIPS
@@ -251,6 +254,7 @@ static void show(struct command_context *context, const struct plan *plan, const
 static void advise_rehearsal(
     struct command_context *context, const struct plan *plan, const char *directory)
 {
+	const bool needs_ca = plan->kind == DESTINATION_NEW_CLUSTER;
 	struct bytes script = BYTES_INIT, hint = BYTES_INIT;
 
 	bytes_append_format(
@@ -258,13 +262,19 @@ static void advise_rehearsal(
 	/* 'localhsm report' needs the journal, which 'localhsm twin' turns on by itself. */
 	if (!plan->is_from_lists)
 		bytes_append_text(&hint, "\n  localhsm set journal on");
+	if (needs_ca)
+		bytes_append_text(&hint,
+		    "\n  openssl req -x509 -newkey rsa:2048 -nodes -days 3652 -subj "
+		    "/CN=rehearsal -keyout rehearsal-ca.key -out rehearsal-ca.crt");
 	bytes_append_text(&hint, "\n  localhsm run -- bash ");
 	quoted_append_word(&hint, bytes_text(&script));
 	bytes_append_text(&hint, " --rehearsal --credentials FILE");
+	if (needs_ca)
+		bytes_append_text(&hint, " --ca-cert rehearsal-ca.crt --ca-key rehearsal-ca.key");
 	if (!bytes_failed(&script) && !bytes_failed(&hint))
 		context_hint_lines_after(context,
 		    plan->is_from_lists ? "To rehearse the migration, first create a twin from the "
-					  "inventory with 'localhsm twin'. Then run this command:"
+					  "inventory with 'localhsm twin'. Then run:"
 					: "To rehearse the migration, run:",
 		    bytes_text(&hint));
 	bytes_done(&script);
@@ -378,7 +388,6 @@ static int run(struct command_context *context, const struct args *args, struct 
     struct error *err)
 {
 	struct app *app = context->app;
-	const char *inventory = args_text(args, OPT_INVENTORY);
 	struct plan_request request = request_of(args);
 	struct key_filter filter = KEY_FILTER_INIT;
 	struct saved_inventory saved = SAVED_INVENTORY_INIT;
@@ -395,8 +404,9 @@ static int run(struct command_context *context, const struct args *args, struct 
 	request.excluded_users = args_list(args, OPT_LEAVE_USER, &request.n_excluded_users);
 	request.excluded_settings =
 	    args_list(args, OPT_LEAVE_SETTING, &request.n_excluded_settings);
-	if (rc == 0 && inventory)
-		rc = plan_from_lists(inventory, &request, &app->host.ports, &saved, &plan, err);
+	if (rc == 0 && request.inventory_path)
+		rc = plan_from_lists(
+		    request.inventory_path, &request, &app->host.ports, &saved, &plan, err);
 	else if (rc == 0)
 		rc = plan_in_estate(&app->host, request, &plan, err);
 	(void)app_name_inventory(app, &saved);
@@ -448,7 +458,8 @@ const struct command command_plan = {
 	"that the key remains on the source because the destination doesn't support it. In JSON "
 	"and CSV output, keys that you exclude with --leave-key also have the status 'stays'. The "
 	"status 'undecided' means that you must first fix the problem that the plan reports for "
-	"the key.\n\n"
+	"the key. The runbook doesn't start while it would leave a key on the source that you "
+	"haven't excluded with --leave-key or --filter.\n\n"
 	"With --runbook, the command also writes the runbook, a script named migrate.sh that "
 	"performs the migration and verifies each key. The runbook requires Python 3.7 or later. "
 	"To rehearse the migration, run 'localhsm run -- bash DIR/migrate.sh --rehearsal "

@@ -144,6 +144,7 @@ struct plan_request {
 	const struct config *config; /* The CloudHSM client's configuration, or NULL. */
 	/* The inventory if --inventory was specified, or NULL. */
 	const struct saved_inventory *saved;
+	const char *inventory_path; /* The argument of --inventory, or NULL. */
 	/* The runbook's temporary HSMs, or NULL. See plan_history_temporary_hsms(). */
 	const char *temporary_hsms;
 
@@ -447,6 +448,8 @@ struct plan {
 	/* Sentences that warn about unmigrated keys and other problems. Can be empty. */
 	const char *risks;
 	const char *summary; /* The 'headline' string followed by the 'risks' string. */
+	/* The 'localhsm check' command that reads the same data as the plan. */
+	const char *check_command;
 	/*
 	 * 'is_from_lists' is true if the plan is based on an inventory. In that case,
 	 * 'inventory_notes' reports the data that was missing from the inventory or had to be

@@ -15,8 +15,10 @@
 #include "lab/plan/private.h"
 
 #include "base/bytes.h"
+#include "base/quoted.h"
 #include "store/store.h"
 
+#include <limits.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -102,7 +104,7 @@ size_t plan_decide(
     struct planner *planner, enum route route, const char *guess, const char *format, ...)
 {
 	struct plan *plan = planner->plan;
-	char reason[2 * ERROR_TEXT_MAX];
+	char reason[2 * ERROR_TEXT_MAX + PATH_MAX];
 	va_list values;
 
 	va_start(values, format);
@@ -204,10 +206,23 @@ static void save_filter(struct planner *planner)
 	planner->plan->filter = pool_take(&planner->plan->pool, &text);
 }
 
+static void save_check_command(struct planner *planner)
+{
+	struct bytes text = BYTES_INIT;
+
+	bytes_append_text(&text, "localhsm check");
+	if (planner->request->inventory_path) {
+		bytes_append_text(&text, " --inventory ");
+		quoted_append_word(&text, planner->request->inventory_path);
+	}
+	planner->plan->check_command = pool_take(&planner->plan->pool, &text);
+}
+
 static int decide_all(struct planner *planner, struct error *err)
 {
 	int rc = plan_open_sides(planner, err);
 
+	save_check_command(planner);
 	/*
 	 * Reserve the first entry of plan->decisions as a placeholder. plan_decide() returns its
 	 * index if memory runs out.

@@ -94,13 +94,8 @@ static void find_obstacle(struct planner *planner, const struct plan_side *side)
 	if (!*obstacle && check_find(&side->checks, RULE_ONE_HSM, NULL) && entry->is_known &&
 	    !entry->takes_one_hsm)
 		(void)snprintf(obstacle, sizeof(planner->obstacle),
-		    has_several
-			? "Cluster %s has only one HSM, but the client requires each key to exist "
-			  "on at least two HSMs. Add an HSM, or set "
-			  "'disable_key_availability_check' in the client's configuration file."
-			: "Cluster %s has only one HSM, but the client requires each key to exist "
-			  "on at least two HSMs. Add an HSM, or run configure-cli with "
-			  "--disable-key-availability-check.",
+		    "Cluster %s has only one HSM, but the client requires each key to exist on at "
+		    "least two HSMs. Add an HSM, and then create a new plan.",
 		    cluster->cluster_id);
 	if (!*obstacle && entry->is_known && !entry->has_certificate &&
 	    partition_admit(side->cluster.partitions, NULL, &is_mutual, NULL) != 0)
@@ -250,20 +245,6 @@ static int can_restore(const struct planner *planner, bool *can, struct error *e
 	return plan_internal_error(rc, &refusal, err);
 }
 
-static int check_type_and_mode(const struct planner *planner, struct error *err)
-{
-	const struct plan_endpoint *to = &planner->plan->destination;
-	struct error refusal = ERROR_INIT;
-	int rc = estate_check_cluster_kind(planner->estate, to->type, to->mode, &refusal);
-
-	if (rc != ERR_API_INVALID_REQUEST)
-		return plan_internal_error(rc, &refusal, err);
-	return error_raisef(err, ERR_PLAN,
-	    "Can't create a cluster with HSM type %s in %s mode. %s Choose another HSM type with "
-	    "--hsm-type, or another mode with --mode",
-	    hsm_type_name(to->type), cluster_mode_name(to->mode), refusal.text);
-}
-
 /*
  * Chooses the type of destination that preserves the most data. In order of preference, the options
  * are an in-place migration, a clone of the source cluster, and an empty cluster.
@@ -274,19 +255,21 @@ static int choose_new_cluster(struct planner *planner, struct error *err)
 	struct plan *plan = planner->plan;
 	struct plan_endpoint *to = &plan->destination;
 	bool is_clone = false;
-	int rc;
+	int rc = 0;
 
+	if (request->type == HSM_TYPE_HSM1_MEDIUM)
+		return error_raisef(err, ERR_PLAN,
+		    "AWS doesn't allow new hsm1.medium clusters. Omit --hsm-type, or migrate to an "
+		    "existing cluster with --destination-cluster-id");
 	to->type = request->type;
 	to->mode = request->has_mode ? request->mode : plan->source.mode;
 	to->n_hsms = plan->source.n_hsms;
-	to->is_dual_stack = plan->source.is_dual_stack && to->type != HSM_TYPE_HSM1_MEDIUM;
-	to->knows_network_type =
-	    plan->source.knows_network_type || to->type == HSM_TYPE_HSM1_MEDIUM;
+	to->is_dual_stack = plan->source.is_dual_stack;
+	to->knows_network_type = plan->source.knows_network_type;
 	planner->destination.new_hsm = plan_new_hsm(planner, to->type, to->mode);
 	planner->destination.cluster.partitions = &planner->destination.new_hsm;
 	planner->destination.cluster.n_partitions = 1;
-	rc = check_type_and_mode(planner, err);
-	if (rc == 0 && !request->is_unrelated)
+	if (!request->is_unrelated)
 		rc = can_restore(planner, &is_clone, err);
 	planner->could_be_in_place = is_clone && to->type != plan->source.type && !request->region;
 	if (planner->could_be_in_place && planner->in_place_refusal.code == ERR_OK) {

@@ -98,11 +98,6 @@ static void describe_risks(const struct plan *plan, struct bytes *out)
 		bytes_append_format(out,
 		    " An earlier migration left %zu transport %s behind, which must be deleted.",
 		    COUNTED(plan->n_transport_keys, "key"));
-	if (plan_filter_matches_nothing(plan) && plan_carries_all_keys(plan))
-		bytes_append_text(out,
-		    " This migration method includes every key, regardless of the filter. "
-		    "However, the runbook verifies only the keys that match the filter. "
-		    "Because no keys match, none will be verified.");
 	if (impossible > 0)
 		bytes_append_format(out, " %zu %s can't be migrated.", COUNTED(impossible, "key"));
 	if (excluded > 0)

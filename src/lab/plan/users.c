@@ -62,9 +62,9 @@ static size_t decide_existing(
 
 	if (!plan_user_is_consistent(&planner->destination, there))
 		return plan_decide(planner, ROUTE_UNDECIDED, NULL,
-		    "The destination cluster's HSMs have inconsistent data for this user. Run "
-		    "'localhsm check' to see how to fix the inconsistency, and then create a new "
-		    "plan.");
+		    "The destination cluster's HSMs have inconsistent data for this "
+		    "user. " REPAIR_INCONSISTENCY,
+		    planner->plan->check_command);
 	if (there->row.role != user->row.role)
 		return plan_decide(planner, ROUTE_UNDECIDED, NULL,
 		    "The destination has a user with the same name but a different role. Resolve "
@@ -167,8 +167,9 @@ static int decide(struct planner *planner, const struct merged_user *user, bool 
 		    "can be moved only to a clone of the source.");
 	else if (!plan_user_is_consistent(&planner->source, user))
 		*decision = plan_decide(planner, ROUTE_UNDECIDED, NULL,
-		    "The source cluster's HSMs have inconsistent data for this user. Run 'localhsm "
-		    "check' to see how to fix the inconsistency, and then create a new plan.");
+		    "The source cluster's HSMs have inconsistent data for this "
+		    "user. " REPAIR_INCONSISTENCY,
+		    planner->plan->check_command);
 	else if (kind == DESTINATION_IN_PLACE)
 		*decision = plan_decide(planner, ROUTE_IN_PLACE, NULL, "The user is unchanged.");
 	else if (kind == DESTINATION_NEW_CLONE)

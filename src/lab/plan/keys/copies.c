@@ -162,9 +162,9 @@ int plan_step_copy_is_consistent(struct candidate *candidate, struct error *err 
 	if (!candidate->counterpart || !candidate->counterpart->is_inconsistent)
 		return 0;
 	return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
-	    "The matching key on the destination is inconsistent across the destination's HSMs. "
-	    "Run 'localhsm check' to see how to fix the inconsistency, and then create a new "
-	    "plan.");
+	    "The matching key on the destination is inconsistent across the destination's "
+	    "HSMs. " REPAIR_INCONSISTENCY,
+	    candidate->planner->plan->check_command);
 }
 
 int plan_step_copy_matches(struct candidate *candidate, struct error *err UNUSED)

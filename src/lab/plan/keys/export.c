@@ -24,15 +24,13 @@ int plan_step_owner_logs_in(struct candidate *candidate, struct error *err UNUSE
 		    "The key's owner, %s, is not a crypto user on the source.", name);
 	if (!plan_user_is_consistent(source, owner))
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
-		    "The source cluster's HSMs have inconsistent data for the key's owner, %s. Run "
-		    "'localhsm check' to see how to fix the inconsistency, and then create a new "
-		    "plan.",
-		    name);
+		    "The source cluster's HSMs have inconsistent data for the key's owner, "
+		    "%s. " REPAIR_INCONSISTENCY,
+		    name, candidate->planner->plan->check_command);
 	if (partition_user_is_locked(&owner->row))
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
-		    "The key's owner, %s, is locked. Run 'localhsm check' to see how to unlock the "
-		    "user, and then create a new plan.",
-		    name);
+		    "The key's owner, %s, is locked. " UNLOCK_USER, name,
+		    candidate->planner->plan->check_command);
 	if (inventory_user(&source->cluster, name)->is_unlisted)
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
 		    "The inventory is missing the list of keys for user %s, who owns this key. "

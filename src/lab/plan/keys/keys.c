@@ -71,8 +71,8 @@ static int step_consistent(struct candidate *candidate, struct error *err UNUSED
 	if (!candidate->row->record->is_inconsistent)
 		return 0;
 	return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
-	    "The key is inconsistent across the source's HSMs. Run 'localhsm check' to see how to "
-	    "fix the inconsistency, and then create a new plan.");
+	    "The key is inconsistent across the source's HSMs. " REPAIR_INCONSISTENCY,
+	    candidate->planner->plan->check_command);
 }
 
 static void mark_involved_users(const struct candidate *candidate, bool by_owner)

@@ -113,9 +113,8 @@ static int step_owner_unlocked_on_destination(struct candidate *candidate, struc
 	if (!there || !partition_user_is_locked(&there->row))
 		return 0;
 	return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
-	    "The key's owner, %s, is locked on the destination. Run 'localhsm check' to see how to "
-	    "unlock the user, and then create a new plan.",
-	    name);
+	    "The key's owner, %s, is locked on the destination. " UNLOCK_USER, name,
+	    candidate->planner->plan->check_command);
 }
 
 /*
@@ -194,7 +193,7 @@ static int step_can_be_wrapped_now(struct candidate *candidate, struct error *er
 
 static int recreate(struct candidate *candidate, struct error *err)
 {
-	static plan_step_fn *const steps[] = {plan_step_owner_logs_in, step_key_store,
+	static plan_step_fn *const steps[] = {step_key_store, plan_step_owner_logs_in,
 	    step_exportable, step_destination_accepts, step_users_migrated,
 	    step_owner_unlocked_on_destination, step_can_be_wrapped_now, plan_step_client_works,
 	    plan_step_copy_is_consistent, plan_step_copy_matches, step_capacity, step_recreate,
@@ -295,8 +294,12 @@ static int step_replica(struct candidate *candidate, struct error *err)
 	if (rc == ERR_KEY_EXISTS)
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
 		    "The clone has a different version of the key, and 'key replicate' can't "
-		    "overwrite it. Run 'localhsm compare' to see how the two versions differ and "
-		    "how to make them match.");
+		    "overwrite it. %s to see how the two versions differ and how to make them "
+		    "match.",
+		    candidate->planner->plan->is_from_lists
+			? "Create twins from the inventory with 'localhsm twin', and run 'localhsm "
+			  "compare'"
+			: "Run 'localhsm compare'");
 	if (rc == ERR_POLICY && would_accept_from_hsm1(clone, candidate->key))
 		candidate->planner->assumes_hsm1_rejection = true;
 	if (rc != 0)

@@ -170,7 +170,7 @@ static int step_choose(struct candidate *candidate, struct error *err UNUSED)
 
 int plan_to_kms(struct candidate *candidate, struct error *err)
 {
-	static plan_step_fn *const steps[] = {plan_step_owner_logs_in, step_key_store, step_public,
+	static plan_step_fn *const steps[] = {step_key_store, plan_step_owner_logs_in, step_public,
 	    plan_step_wrappable, step_kms_accepts, plan_step_transport_key, plan_step_approvers,
 	    plan_step_client_works, step_choose, NULL};
 

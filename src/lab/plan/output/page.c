@@ -176,10 +176,10 @@ static void put_findings(struct page *page, const struct plan *plan)
 		return;
 	put_section(page, plan, "Issues that remain after the migration", NOTES(NOTE_OPEN_ISSUE),
 	    PAGE_ITEM);
-	page_put(page, PAGE_PARAGRAPH,
-	    plan->is_from_lists
-		? "For details and fixes, run 'localhsm check' with the same inventory."
-		: "For details and fixes, run 'localhsm check'.");
+	page_say(page, "For details and fixes, run '");
+	page_say_visible(page, plan->check_command);
+	page_say(page, "'.");
+	page_end_block(page, PAGE_PARAGRAPH);
 }
 
 static void put_body(struct page *page, const struct plan *plan)
@@ -198,7 +198,7 @@ static void put_body(struct page *page, const struct plan *plan)
 	put_section(page, plan, "What changes", NOTES(NOTE_CHANGE), PAGE_ITEM);
 	put_section(page, plan, "Downtime", NOTES(NOTE_DOWNTIME), PAGE_PARAGRAPH);
 	put_section(page, plan, "Cutover", NOTES(NOTE_CUTOVER), PAGE_STEP);
-	put_section(page, plan, "Rollback", NOTES(NOTE_ROLLBACK), PAGE_PARAGRAPH);
+	put_section(page, plan, "Rollback", NOTES(NOTE_ROLLBACK), PAGE_ITEM);
 	put_findings(page, plan);
 	put_section(
 	    page, plan, "Assumptions", NOTES(NOTE_ASSUMPTION) | NOTES(NOTE_GUESS), PAGE_ITEM);

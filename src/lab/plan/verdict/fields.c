@@ -227,8 +227,7 @@ static bool is_unknown(const struct planner *planner, const struct field *field)
 	if (is_in_place(planner) || (field->facts == SHOWN_SUBNETS &&
 					(plan_creates_cluster(plan) || plan_changes_region(plan))))
 		return false;
-	if (field->facts == SHOWN_NETWORK_TYPE && plan_creates_cluster(plan) &&
-	    plan->destination.type != HSM_TYPE_HSM1_MEDIUM)
+	if (field->facts == SHOWN_NETWORK_TYPE && plan_creates_cluster(plan))
 		return false;
 	if (!inventory_shows(&planner->source.cluster, field->facts))
 		return true;

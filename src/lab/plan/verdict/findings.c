@@ -146,8 +146,7 @@ static const struct {
     [SCOPE_INCONSISTENCY] = {KIND(IN_PLACE), 0,
 	" Fix this issue before you migrate. Otherwise, you could lose data."},
     [SCOPE_SETTINGS] = {LIKE_SOURCE, ~LIKE_SOURCE, ""},
-    [SCOPE_HSM_TYPE] = {LIKE_SOURCE, ALL_KINDS,
-	" To avoid this issue, run 'localhsm plan' again without --hsm-type."},
+    [SCOPE_HSM_TYPE] = {0, ALL_KINDS, ""},
     [SCOPE_CERTIFICATE] = {BY_BACKUP, ~(BY_BACKUP | KIND(CLONE)),
 	" To avoid this issue, migrate to a new, empty cluster that has its own certificate. To do "
 	"so, run 'localhsm plan' again with --unrelated."},
@@ -233,8 +232,7 @@ static bool remains(
 
 	if (!(scopes[scope].kept_by & kind) || is_resolved_by_script(planner, found->rule))
 		return false;
-	if ((scope == SCOPE_HSM_TYPE || scope == SCOPE_KEY_COUNT) &&
-	    plan->destination.type != plan->source.type)
+	if (scope == SCOPE_KEY_COUNT && plan->destination.type != plan->source.type)
 		return false;
 	if (scope == SCOPE_DESTINATION || scope == SCOPE_KEY_STORE || (kind & BY_BACKUP))
 		return true;

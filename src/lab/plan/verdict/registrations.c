@@ -40,10 +40,72 @@ bool plan_user_loses_signing_key(const struct planner *planner, const struct pla
 	return user->quorum && is_migrated(planner, user) && !will_have_signing_key(planner, user);
 }
 
+bool plan_restores_settings(const struct plan *plan)
+{
+	return plan->kind != DESTINATION_KMS && !plan_carries_all_keys(plan);
+}
+
+/* Returns the quorum value that a service must have on the destination after the cutover. */
+static unsigned final_quorum(const struct planner *planner, enum quorum_service service)
+{
+	const unsigned wanted = planner->plan->excludes[PROTECTION_QUORUM]
+				    ? 0
+				    : planner->source.cluster.quorum[service];
+	const unsigned current = planner->destination.cluster.quorum[service];
+
+	return wanted > current ? wanted : current;
+}
+
+static bool must_raise_quorum(const struct planner *planner, enum quorum_service service)
+{
+	const unsigned needed = final_quorum(planner, service);
+
+	return needed >= QUORUM_MIN && needed > planner->destination.cluster.quorum[service];
+}
+
+/* Returns the highest quorum value that an admin service will have on the destination. */
+static unsigned highest_admin_quorum(const struct planner *planner)
+{
+	unsigned highest = 0;
+
+	for (enum quorum_service i = 0; i < QUORUM_VALUES; i++) {
+		if (final_quorum(planner, i) > highest)
+			highest = final_quorum(planner, i);
+	}
+	return highest;
+}
+
+bool plan_lacks_quorum(const struct planner *planner)
+{
+	for (enum quorum_service i = 0; i < QUORUM_VALUES; i++) {
+		if (must_raise_quorum(planner, i))
+			return plan_restores_settings(planner->plan);
+	}
+	return false;
+}
+
+/* An admin's signing key serves only the admins' quorum, but a crypto user's also serves keys. */
+static bool must_register(const struct planner *planner, const struct plan_user *user)
+{
+	return plan_user_loses_signing_key(planner, user) &&
+	       (user->role != ROLE_ADMIN || !planner->plan->excludes[PROTECTION_QUORUM] ||
+		   highest_admin_quorum(planner) >= QUORUM_MIN);
+}
+
+static bool must_set_up_mfa(const struct planner *planner, const struct plan_user *user)
+{
+	return !planner->plan->excludes[PROTECTION_MFA] && plan_user_loses_mfa(planner, user);
+}
+
+bool plan_lacks_mfa(const struct planner *planner)
+{
+	return plan_name_users(planner, must_set_up_mfa).count > 0;
+}
+
 static void note_users(struct planner *planner)
 {
-	const struct name_list signers = plan_name_users(planner, plan_user_loses_signing_key);
-	const struct name_list with_mfa = plan_name_users(planner, plan_user_loses_mfa);
+	const struct name_list signers = plan_name_users(planner, must_register);
+	const struct name_list with_mfa = plan_name_users(planner, must_set_up_mfa);
 
 	if (signers.count > 0)
 		plan_note(planner, NOTE_CUTOVER,
@@ -185,9 +247,7 @@ static struct approvers find_admins(const struct planner *planner)
 static void note_service(
     struct planner *planner, enum quorum_service service, const struct approvers *admins)
 {
-	const unsigned wanted = planner->source.cluster.quorum[service];
-	const unsigned current = planner->destination.cluster.quorum[service];
-	const unsigned needed = wanted > current ? wanted : current;
+	const unsigned needed = final_quorum(planner, service);
 	const char *name = quorum_service_name(service);
 
 	if (needed < QUORUM_MIN)
@@ -205,36 +265,13 @@ static void note_service(
 		    "destination: %s.",
 		    name, needed - admins->registered,
 		    name_list_text(planner, &admins->unregistered));
-	if (wanted > current)
+	if (must_raise_quorum(planner, service))
 		plan_note(planner, NOTE_CUTOVER,
 		    "After enough admins have registered signing keys, restore the quorum on the "
 		    "destination with 'quorum token-sign set-quorum-value --service %s --value "
 		    "%u'. If you set the quorum value before the keys are registered, all admins "
 		    "can be locked out.",
-		    name, wanted);
-}
-
-/*
- * Returns false if the destination is KMS, which has no users, or if the migration method preserves
- * all signing keys and quorum values.
- */
-static bool may_need_registrations(const struct plan *plan)
-{
-	return plan->kind != DESTINATION_KMS && !plan_carries_all_keys(plan);
-}
-
-/* Returns the highest quorum value that an admin service will have on the destination. */
-static unsigned highest_admin_quorum(const struct planner *planner)
-{
-	unsigned highest = 0;
-
-	for (enum quorum_service i = 0; i < QUORUM_VALUES; i++) {
-		if (planner->source.cluster.quorum[i] > highest)
-			highest = planner->source.cluster.quorum[i];
-		if (planner->destination.cluster.quorum[i] > highest)
-			highest = planner->destination.cluster.quorum[i];
-	}
-	return highest;
+		    name, needed);
 }
 
 static bool admin_loses_signing_key(const struct planner *planner, const struct plan_user *user)
@@ -270,10 +307,10 @@ static void note_additional_admins(struct planner *planner)
 
 void plan_note_cutover_participants(struct planner *planner)
 {
-	const struct name_list signers = plan_name_users(planner, plan_user_loses_signing_key);
-	const struct name_list with_mfa = plan_name_users(planner, plan_user_loses_mfa);
+	const struct name_list signers = plan_name_users(planner, must_register);
+	const struct name_list with_mfa = plan_name_users(planner, must_set_up_mfa);
 
-	if (!may_need_registrations(planner->plan))
+	if (!plan_restores_settings(planner->plan))
 		return;
 	if (signers.count > 0)
 		plan_note(planner, NOTE_PARTICIPANTS,
@@ -298,7 +335,7 @@ void plan_note_registrations(struct planner *planner)
 	static const enum quorum_service services[] = {QUORUM_USER, QUORUM_CLUSTER, QUORUM_QUORUM};
 	struct approvers admins;
 
-	if (!may_need_registrations(planner->plan))
+	if (!plan_restores_settings(planner->plan))
 		return;
 	note_users(planner);
 	note_keys(planner);
