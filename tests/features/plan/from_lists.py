@@ -112,7 +112,7 @@ class MutualTls(ListsCase):
                 self.assertEqual(number(r"has (\d) mutual TLS", lost), extra)
                 self.assertEqual(number(r"Register (\d) missing", cutover), missing)
                 self.assertEqual(number(r"at most 2 trust anchors, so you must also remove (\d)", cutover), removed)
-                self.assertEqual("report a failure" in cutover, bool(missing and destination))
+                self.assertEqual("Run the runbook again" in cutover, bool(missing))
 
     def test_unknown_anchors_are_not_reported_as_missing(self):
         for source, destination, unknown in ("A", None, "destination"), (None, "A", "source"), (None, None, "source"):
@@ -131,6 +131,9 @@ class MutualTls(ListsCase):
         lost, cutover = self.notes("A", None, HsmType="hsm1.medium")
         self.assertIn("can no longer use mutual TLS", lost)
         self.assertNotIn("trust anchor", cutover)
+        files = {**self.files(CLUSTER, "A"), **self.files(OTHER, None, HsmType="hsm1.medium")}
+        self.assertIn("'--leave-setting mtls'", said(self.plan(files, CLUSTER, OTHER), "first"))
+        self.assertNotIn("mtls", said(self.plan(files, CLUSTER, OTHER, "--leave-setting", "mtls"), "first"))
 
 
 class InventoryOption(ListsCase):
@@ -167,13 +170,37 @@ class InventoryOption(ListsCase):
         checked = self.estate.run("localhsm", "check", "--inventory", self.save(files), "--cluster-id", "green").data
         self.assertEqual([cluster["cluster-id"] for cluster in checked["clusters"]], [OTHER])
 
-    def test_only_the_source_can_do_without_a_second_hsm(self):
+    def test_each_cluster_needs_a_second_hsm(self):
         one_hsm = lists.clusters(hsms=1)["Clusters"][0]["Hsms"]
         files = {**cluster_files([key(1, "k")], Hsms=one_hsm), **cluster_files([], OTHER, Hsms=one_hsm)}
         steps = self.run_plan(files, CLUSTER, OTHER).data["verdict"]["first"]
         self.assertEqual([step.partition(".")[0] for step in steps if "only one HSM" in step], [
-            "Add an HSM to the source cluster, or configure the client with --disable-key-availability-check",
-            "Add an HSM to the destination cluster"])
+            "Add an HSM to the source cluster", "Add an HSM to the destination cluster"])
+
+    def test_advice_to_run_check_has_the_inventory(self):
+        files = cluster_files([key(1, "k"), key(2, "localhsm-migrate-alice", id="0x" + "ab" * 24)])
+        files[f"{CLUSTER}/users.json"]["data"]["users"][1]["locked"] = "true"
+        lists.write(self.estate.path("my lists"), files)
+        plan = self.estate.lab_command("plan", "--inventory", "my lists", "--to", "kms").data
+        commands = re.findall(r"[Rr]un '(localhsm check.*?)'(?:\.|,| to)", json.dumps(plan))
+        self.assertEqual(set(commands), {"localhsm check --inventory 'my lists'"})
+        self.assertIn("alice", self.estate.shell(commands[0], check=False).stdout)
+
+    def test_no_step_asks_for_the_details_of_a_connected_key_store(self):
+        unseen = {"key-reference": "0x0000000000040007", "attributes": {"label": "payroll"}}
+
+        def prerequisites(listed_by, *unlisted):
+            people = [lists.user("admin", "admin"), *(lists.user(name, "crypto-user") for name in ("alice", *unlisted))]
+            files = lists.collected(CLUSTER, people, [key(1, "k"), *[unseen] * ("admin" in listed_by)])
+            files[f"{CLUSTER}/keys.json"]["data"]["listed_by"] = listed_by
+            return said(self.plan(files, "--to", "kms"), "first")
+
+        first = prerequisites(["admin", "alice"], "kmsuser")
+        self.assertNotRegex(first, "Collect the missing data|Add an admin")
+        self.assertRegex(first, f"Leave any KMS key store connected.*'--leave-key {unseen['key-reference']}'")
+        self.assertIn("Add an admin to the credentials file", prerequisites(["alice"], "kmsuser"))
+        self.assertRegex(prerequisites(["admin", "alice"], "bob", "kmsuser"),
+                         'missing data, except for the items about kmsuser.*details of these keys: "payroll"')
 
     def test_owner_of_a_key_without_details_is_added_to_a_clone_first(self):
         unseen = {"key-reference": "0x0000000000040007", "attributes": {"label": "payroll"}}

@@ -10,6 +10,7 @@ import sys
 import tarfile
 
 import lab
+import recipes
 from lab import LabTest
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
@@ -25,7 +26,7 @@ class Case(LabTest):
     def setUpClass(cls):
         super().setUpClass()
         cls.estate = lab.Estate(cls.lab, "estate")
-        cls.estate.lab_command("set", "password-cost", "fast")
+        recipes.fast(cls.estate)
         cls.cluster = cls.estate.up("source", "--hsm-type", "hsm1.medium")["cluster-id"]
         cls.estate.freeze()
 
@@ -166,8 +167,10 @@ class FilesTest(Case):
 
     def test_a_temporary_hsm_is_not_counted(self):
         self.plan(*ROUTES["to_clone"])
-        hsm = self.estate.lab_command("cloudhsmv2", "create-hsm", "--cluster-id", self.cluster, "--availability-zone",
-                                      "us-east-1a").answer["Hsm"]
+        created = self.estate.lab_command("cloudhsmv2", "create-hsm", "--cluster-id", self.cluster,
+                                          "--availability-zone", "us-east-1a").answer["Hsm"]
+        cluster, = self.estate.lab_command("cloudhsmv2", "describe-clusters").answer["Clusters"]
+        hsm, = (each for each in cluster["Hsms"] if each["HsmId"] == created["HsmId"])
         record = self.book / "state" / "real-0" / "extra-hsm"
         record.parent.mkdir(parents=True)
         for text, count in (hsm["HsmId"], 2), (f"{hsm['EniIp']} 1798676698", 2), (f"{hsm['EniIp']} 0", 3):

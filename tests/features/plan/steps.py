@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """Follows a plan's prerequisites, cutover, and rollback literally, in strict mode, while an application uses its keys.
 
-The test has no order of its own. It reads the steps from plan.json, finds the phrases of ACTIONS in each step, and
-performs the actions in the order of the text. After every action, the application must still work, unless the plan's
-Downtime section states the outage.
+The test has no order of its own. It reads the steps from plan.json, looks up each sentence in sentences.py, and
+performs the actions in the order of the text. An action does only what its sentence says. After every action, the
+application must still work, unless the plan's Downtime section states the outage.
 """
 
 import re
@@ -11,158 +11,160 @@ import shutil
 
 import lab
 from lab import PASSWORD
-from operated_account import Account, Outage
-
-# Each phrase that tells the operator to do something, and the method of Operator that does it.
-ACTIONS = {
-    "first migrate only the keys that share one of these IDs": "migrate_one_id",
-    "plan again for the same destination": "plan_after_one_id",
-    "to the clone with 'key replicate'": "replicate_listed_keys",
-    "Add kmsuser to the credentials file": "add_kmsuser_credentials",
-    "collect a new inventory, and create a new plan": "replace_plan",
-    "Run that command, and review the result": "verify",
-    "If the source might have new keys.*plan and migrate again with --destination-cluster-id": "plan_for_new_keys",
-    "back up its configuration files, CA certificate, and application settings": "back_up_client",
-    "Copy the destination's CA certificate to each client under a new name": "copy_ca",
-    "install the destination's CA certificate on each client as customerCA.crt": "replace_ca",
-    "with 'cluster mtls register-trust-anchor'": "register_anchor",
-    "install a trusted certificate on each client that lacks one": "install_own_certificate",
-    "run 'cluster mtls set-enforcement --level cluster'": "enforce_mtls",
-    "must register a signing key on the destination": "register_signing_keys",
-    "restore the quorum on the destination": "set_quorum_value",
-    "stop (its|your) applications": "stop_application",
-    "Point each client library at the destination": "switch_client",
-    "Replace any passwords, key references": "replace_settings",
-    "restart (the|your) applications\\.": "start_application",
-    "Add any new users to the source with 'user create'": "copy_users_back",
-    "copy any new keys to the source with 'key replicate'": "replicate_keys_back",
-    "wrap any new keys on the destination, and unwrap them on the source": "wrap_keys_back",
-    "restore the previous settings of each client and application": "restore_client",
-    "run 'aws cloudhsmv2 modify-cluster": "roll_back_in_place",
-    "disconnect (it|the key store)": "disconnect_key_store",
-    "have an admin (change the password of|set a new password for) kmsuser": "set_kmsuser_password",
-    "give KMS (the|that)": "update_key_store",
-    "reconnect the key store": "reconnect_key_store",
-}
-# The beginnings of the steps that need no action in these scenarios.
-NO_ACTION = (
-    "The inventory is missing", "Make sure that the host that runs migrate.sh", "Make sure that you have the cloudhsm:",
-    "The source cluster enforces mutual TLS", "The destination cluster enforces mutual TLS", "Don't create token keys",
-    "Don't change users or token keys", "Have the source's CA certificate", "Be ready to attach", "Upgrade all clients",
-    "Check the cluster's recent client activity", "If Terraform manages", "If you upgraded a client from Client SDK 3",
-    "Attach the destination's security group", "Keep the source's CA certificate", "Confirm that enough admins",
-    "On the destination, regenerate any files", "Test your applications", "The following keys might exist only",
-    "An AWS CLI that predates", "If you roll back after the migration has finished", "Look up your CloudHSM quotas",
-)
+from operated_account import KMS, Account, Outage, RecordKeeper, Signer
+from sentences import ACTIONS, UnknownSentence, parse_step
 
 
 class NewPlan(Exception):
     """The operator has replaced the plan, and starts again with the new plan's prerequisites."""
 
 
-class Operator:
-    """Follows plans. Each action receives the text of its step."""
+class SkipStep(Exception):
+    """The step's condition is false."""
 
-    def __init__(self, account, target, edit=None):
-        """'target' has the options that select the destination. 'edit' is a pattern and its replacement, which are
-        applied to every step.
+
+def require(condition):
+    if not condition:
+        raise SkipStep
+
+
+def names_in(sentence):
+    return [name for name in re.findall(r"[\w-]+", sentence["names"]) if name != "and"]
+
+
+class Operator:
+    """Follows the plans for one direction. Each action receives the match of its sentence."""
+
+    def __init__(self, account, source, destination, options, edit=None, directory="move"):
+        """'destination' is None until the runbook has created it. 'options' select the destination and the exclusions.
+        'edit' is a pattern and its replacement, which are applied to every step.
         """
-        self.account, self.target, self.edit = account, target, edit
+        self.account, self.source, self.destination = account, source, destination
+        self.options, self.edit, self.directory = options, edit, directory
         self.used_actions = set()
-        self.plan = self.runbook_output = None
-        self.runbook_options = []
-        self.home = account.source  # The cluster that the current section leads to.
-        self.has_tried_one_id = self.has_new_keys = False
+        self.sections = self.downtime = self.runbook_output = self.reverse = None
+        self.runbook_options, self.runbook_status = [], 0
+        self.home = source  # The cluster that the current section leads to.
+        self.has_new_keys = False
 
     # Reading the plan
 
+    def make_plan(self, *options):
+        plan = self.account.plan(self.source, self.destination, self.directory, *self.options, *options)
+        self.sections = {section: [parse_step(re.sub(*self.edit, step) if self.edit else step)
+                                   for step in plan[section]] for section in ("first", "cut-over", "way-back")}
+        self.downtime, self.runbook_status = " ".join(plan["downtime"]), 0
+
     def follow(self, section):
-        for step in self.plan[section]:
-            step = re.sub(*self.edit, step) if self.edit else step
-            if step.startswith("If a KMS key store is connected") and not self.account.is_key_store_connected():
-                continue
-            found = sorted((match.start(), action) for phrase, action in ACTIONS.items()
-                           if (match := re.search(phrase, step)))
-            if step and not found and not step.startswith(NO_ACTION):
-                raise AssertionError(f"This test doesn't know the step: {step}")
-            for _, action in found:
-                self.used_actions.add(action)
-                getattr(self, action)(step)
-                self.account.probe(f"after {action}, in the step: {step}")
+        for step in self.sections[section]:
+            try:
+                for action, sentence in step:
+                    self.used_actions.add(action)
+                    getattr(self, action)(sentence)
+                    if not action.startswith("if_"):
+                        self.account.probe(f"after {action}, in the sentence: {sentence.string}")
+            except SkipStep:
+                pass
 
     def require_downtime(self, pattern):
-        if not re.search(pattern, " ".join(self.plan["downtime"])):
+        if not re.search(pattern, self.downtime):
             raise Outage(f"The Downtime section doesn't match '{pattern}'.")
 
-    def make_plan(self, *options):
-        self.plan = self.account.plan(*self.target, *options)
-
     def run_runbook(self):
-        self.runbook_output = self.account.run_runbook(*self.runbook_options)
+        self.runbook_output = self.account.run_runbook(self.source, self.destination, self.directory,
+                                                       self.runbook_status, *self.runbook_options)
+        self.destination = self.destination or self.account.adopt_clone(self.directory)
         self.account.probe("after the runbook")
 
     def cut_over(self, has_migrated=False):
         while True:
             try:
                 if not has_migrated:
-                    self.home = self.account.source
+                    self.home = self.source
                     self.follow("first")
                     self.run_runbook()
-                self.home = self.account.destination
+                self.home = self.destination
                 self.follow("cut-over")
+                self.has_new_keys = False
                 return self.account.expect_application_on(self.home)
             except NewPlan:
                 has_migrated = False
 
     def roll_back(self):
-        self.home = self.account.source
+        self.home = self.source
         self.follow("way-back")
         self.account.expect_application_on(self.home)
 
     def migrate_twice(self):
-        """Cuts over, rolls back, and cuts over again. The application creates keys in between."""
-        account = self.account
+        """Cuts over and rolls back twice. The application creates keys before and after the first rollback."""
+        is_in_place = self.source == self.destination
         self.make_plan()
         self.cut_over()
-        account.create_user(account.destination, "bob")
-        account.create_keys(account.destination, "bob")
+        if self.destination != KMS:
+            self.account.create_user(self.destination, "bob")
+            self.account.create_keys(self.destination, "bob")
+            self.has_new_keys = True
         self.roll_back()
-        account.create_keys(account.source, "alice")
+        self.account.create_keys(self.source, "alice")
         self.has_new_keys = True
-        if account.is_in_place:
+        if is_in_place:
             self.make_plan()
-        self.cut_over(has_migrated=not account.is_in_place)
+        self.cut_over(has_migrated=not is_in_place)
+        self.roll_back()
+
+    # Conditions
+
+    def if_key_store_is_connected(self, _):
+        require(self.account.is_key_store_connected())
+
+    def if_shared_ids_are_untried(self, sentence):
+        require(not self.account.tried_id)
+        self.account.tried_id = next(key.id for key in self.account.application.keys if key.label in names_in(sentence))
+
+    def if_keys_are_new(self, _):
+        require(self.has_new_keys)
+
+    def if_nothing_has_changed(self, _):
+        require(not self.has_new_keys)
+
+    if_anything_has_changed = if_keys_are_new
 
     # Prerequisites and checks
 
-    def migrate_one_id(self, _):
-        if not self.has_tried_one_id:
-            self.make_plan("--filter", "attr.id=0x01")
-            self.run_runbook()
+    def add_hsm(self, sentence):
+        self.account.add_hsm(getattr(self, sentence["side"]))
 
-    def plan_after_one_id(self, step):
-        if not self.has_tried_one_id:
-            self.has_tried_one_id = True
-            self.replace_plan(step)
+    def exclude_keys(self, sentence):
+        self.options += ["--leave-key", *sentence["references"].split()]
 
-    def replicate_listed_keys(self, step):
-        self.account.replicate_keys(self.account.source, self.account.destination, re.findall("0x[0-9a-f]+", step))
+    def expect_incomplete_run(self, _):
+        self.runbook_status = 1
+
+    def migrate_one_id(self, sentence):
+        self.make_plan(*re.search("'(.*)'", sentence.string)[1].replace("=ID", f"=0x{self.account.tried_id}").split())
+        self.run_runbook()
+
+    def replicate_keys(self, sentence):
+        self.account.replicate_keys(self.source, self.destination, names_in(sentence))
 
     def add_kmsuser_credentials(self, _):
         self.account.users["kmsuser"] = "crypto-user"
 
     def replace_plan(self, _):
+        self.has_new_keys = False
         self.make_plan()
         raise NewPlan
 
+    def plan_for_destination(self, sentence):
+        self.options[:2] = "--destination-cluster-id", self.destination
+        self.replace_plan(sentence)
+
+    def repeat_runbook(self, _):
+        self.runbook_status = 0
+        self.run_runbook()
+
     def verify(self, _):
         self.account.estate.shell(re.search("run this command: (.*localhsm verify .*)", self.runbook_output)[1])
-
-    def plan_for_new_keys(self, step):
-        if self.has_new_keys:
-            self.has_new_keys = False
-            self.target = ["--destination-cluster-id", self.account.destination]
-            self.replace_plan(step)
 
     # The destination's protection
 
@@ -175,11 +177,12 @@ class Operator:
     def enforce_mtls(self, _):
         self.account.as_admin(self.home, "cluster mtls set-enforcement --level cluster")
 
-    def register_signing_keys(self, _):
-        self.account.register_admins(self.home)
+    def register_signing_keys(self, sentence):
+        self.account.register_signing_keys(self.home, names_in(sentence))
 
-    def set_quorum_value(self, step):
-        self.account.as_admin(self.home, re.search("'(quorum token-sign set-quorum-value .*?)'", step)[1])
+    def set_quorum_value(self, sentence):
+        self.account.as_admin(self.home, f"quorum token-sign set-quorum-value --service {sentence['service']} "
+                                         f"--value {sentence['value']}")
 
     # The application's host
 
@@ -187,7 +190,7 @@ class Operator:
         self.account.application.back_up()
 
     def copy_ca(self, _):
-        shutil.copy(self.account.ca_file(self.home), self.account.application.path("new-ca.crt"))
+        shutil.copy(self.account.ca_file(self.home), self.account.application.path(f"{self.home}.crt"))
 
     def replace_ca(self, _):
         shutil.copy(self.account.ca_file(self.home), self.account.application.path("customerCA.crt"))
@@ -199,10 +202,12 @@ class Operator:
     def start_application(self, _):
         self.account.application.is_running = True
 
-    def switch_client(self, step):
+    def switch_client(self, _):
+        self.account.application.configure("--cluster-id", self.home)
+
+    def select_ca(self, _):
         application = self.account.application
-        ca = ["--hsm-ca-cert", application.path("new-ca.crt")] if "--hsm-ca-cert" in step else []
-        application.configure("--cluster-id", self.home, *ca)
+        application.configure("--cluster-id", self.home, "--hsm-ca-cert", application.path(f"{self.home}.crt"))
 
     def replace_settings(self, _):
         self.account.application.write_settings(self.account.settings_for(self.home))
@@ -210,33 +215,50 @@ class Operator:
     def restore_client(self, _):
         self.account.application.restore()
 
+    # The application's data
+
+    def use_kms(self, _):
+        self.account.application.deploy(KMS, self.account.read_key_arns(self.directory))
+
+    def use_kms_and_decrypt_with_both(self, sentence):
+        self.use_kms(sentence)
+        self.account.application.readers.add(self.source)
+
+    def use_hsm_and_decrypt_with_both(self, _):
+        self.account.application.deploy(self.source)
+        self.account.application.readers.add(KMS)
+
+    def reencrypt_with_kms(self, _):
+        self.account.application.reencrypt(self.source, KMS)
+
+    def reencrypt_with_hsm(self, _):
+        self.account.application.reencrypt(KMS, self.source)
+
     # The rollback
 
-    def copy_users_back(self, _):
-        account = self.account
-        for name in account.list_users(account.destination) - account.list_users(account.source):
-            account.create_user(account.source, name)
+    def plan_reverse(self, _):
+        self.reverse = Operator(self.account, self.destination, self.source, ["--destination-cluster-id", self.source],
+                                self.edit, "back")
+        self.reverse.used_actions = self.used_actions
+        self.reverse.make_plan()
 
-    def replicate_keys_back(self, _):
-        source, destination = self.account.source, self.account.destination
-        new_keys = self.account.list_keys(destination).keys() - self.account.list_keys(source).keys()
-        self.account.replicate_keys(destination, source, new_keys)
+    def follow_reverse_plan(self, _):
+        self.reverse.cut_over()
 
-    def wrap_keys_back(self, _):
-        account = self.account
-        for key in account.application.keys:
-            if key.label not in account.list_keys(account.source).values():
-                account.wrap_key(account.destination, account.source, key)
+    def give_up_new_keys(self, _):
+        self.account.forget_user("bob")
 
-    def roll_back_in_place(self, step):
+    def roll_back_in_place(self, sentence):
         self.require_downtime("key store are unavailable.*after a rollback")
         self.account.kms_may_fail = True
-        self.account.estate.shell(re.search("'(aws .*?)'", step)[1])
-        # The plan says that this rollback loses the users and keys that were created after the migration.
-        self.account.forget_user("bob")
-        self.runbook_options = ["--allow-rolled-back"]
+        self.account.estate.shell(re.search("'(aws .*?)'", sentence.string)[1])
+        self.runbook_options = ["--allow-rolled-back"]  # The next preflight asks for this option.
 
     # The key store
+
+    def use_two_zones(self, _):
+        if len(self.account.list_zones(self.home)) < 2:
+            self.account.add_hsm(self.home)
 
     def disconnect_key_store(self, _):
         self.require_downtime("key store are unavailable")
@@ -245,13 +267,15 @@ class Operator:
 
     def set_kmsuser_password(self, _):
         # Only in place can nobody get the approvals before the outage begins.
-        may_wait = self.account.is_in_place or not self.account.kms_may_fail
+        may_wait = self.source == self.destination or not self.account.kms_may_fail
         self.account.as_admin(self.home, f"user change-password --username kmsuser --role crypto-user --password "
                                          f"{PASSWORD}", quorum="user" if may_wait else None)
 
-    def update_key_store(self, step):
-        cluster = ["--cloud-hsm-cluster-id", self.home] if re.search("(clone|source)'s ID", step) else []
-        self.account.key_store_command("update", "--key-store-password", PASSWORD, *cluster)
+    def give_kms_password(self, _):
+        self.account.key_store_command("update", "--key-store-password", PASSWORD)
+
+    def give_kms_cluster_and_password(self, _):
+        self.account.key_store_command("update", "--key-store-password", PASSWORD, "--cloud-hsm-cluster-id", self.home)
 
     def reconnect_key_store(self, _):
         self.account.key_store_command("connect")
@@ -259,25 +283,40 @@ class Operator:
         self.account.users.pop("kmsuser", None)  # KMS has replaced the password.
 
 
-def to_unrelated_cluster(account):
-    account.create_source("--admins", "3")
-    account.require_mtls_and_quorums()
-    account.create_unrelated_destination()
-    return ["--destination-cluster-id", account.destination]
+# Each scenario returns the account, the source, the destination, and the options of the first plan.
+
+def to_unrelated_cluster(estate):
+    account = Account(estate, Signer)
+    source = account.create_source("--admins", "3")
+    account.require_mtls_and_quorums(source)
+    destination = account.create_unrelated_destination()
+    return account, source, destination, ["--destination-cluster-id", destination]
 
 
-def to_clone(account):
-    account.create_source("--admins", "3", "--quorum", "2", has_key_store=True)
-    return ["--to", "cluster"]
+def to_clone(estate):
+    account = Account(estate, Signer)
+    source = account.create_source("--admins", "3", "--quorum", "2", has_key_store=True)
+    return account, source, None, ["--to", "cluster"]
 
 
-def in_place(account):
-    account.create_source("--hsm-type", "hsm1.medium", has_key_store=True)
-    account.destination = account.source
-    return ["--to", "cluster"]
+def in_place(estate):
+    account = Account(estate, Signer)
+    source = account.create_source("--hsm-type", "hsm1.medium", has_key_store=True)
+    return account, source, source, ["--to", "cluster"]
 
 
-# These edits restore mistakes in the steps, to show that the test notices them. Each has the outage that it causes.
+def to_kms(estate):
+    account = Account(estate, RecordKeeper)
+    source = account.create_source("--hsms", "1")
+    estate.run("configure-cli", "--disable-key-availability-check", check=True)
+    account.application.configure("--cluster-id", source, "--disable-key-availability-check")
+    account.application.deploy(source)
+    account.as_user(source, "alice", "key generate-symmetric aes --key-length-bytes 32 --label retired --attributes "
+                                     "extractable=false")
+    return account, source, KMS, ["--to", "kms"]
+
+
+# These edits put mistakes into the steps, to show that the test notices them. Each has the failure that it causes.
 MISTAKES = {
     "the CA certificate is replaced before the switch": (
         to_unrelated_cluster, "can't sign after replace_ca",
@@ -285,31 +324,46 @@ MISTAKES = {
          "Then install the destination's CA certificate on each client as customerCA.crt.")),
     "the applications return to the source before their keys": (
         to_unrelated_cluster, "can't sign after start_application",
-        ("To roll back, first ",
-         "To roll back, stop your applications, restore the previous settings of each client and application, and "
-         "restart your applications. Then ")),
+        ("If no user or key has changed since the cutover, stop", "Stop")),
     "an in-place rollback doesn't restore the key store": (
         in_place, "KMS can't decrypt at the end", ("^The keys of a KMS key store are unavailable if .*", "")),
+    "the key store moves to a clone in one Availability Zone": (
+        to_clone, "two Availability Zones", (r"Before you move the key store, .*? Zones\. ", "")),
+    "the applications stop decrypting with the source": (
+        to_kms, "can't read its records after use_kms", (", but let them still decrypt with the source", "")),
+    "the rollback re-encrypts data that the applications can't read": (
+        to_kms, "can't read its records after reencrypt_with_hsm", (r"To roll back, first deploy .*? KMS\. ", "")),
+    "the IDs of the keys are changed": (
+        to_clone, "doesn't know the sentence: Change the IDs",
+        ("Don't change an ID that an application searches for", "Change the IDs of these keys")),
+    "the reference files are installed before the switch": (
+        to_unrelated_cluster, "doesn't know the sentence: On the destination, regenerate",
+        ("but don't install them yet, .*? source", "and install them now. Also update any application settings")),
+    "the source is deleted": (
+        to_clone, "doesn't know the sentence: Now delete",
+        (r"(Then restart the applications\.)", r"\1 Now delete the source cluster.")),
 }
 
 
 class StepsTest(lab.LabTest):
-    def start(self, scenario, edit=None):
-        account = Account(lab.Estate(self.lab, f"estate{len(self.operators)}"))
-        self.operators.append(Operator(account, scenario(account), edit))
-        account.create_keys(account.source, "alice")
-        return self.operators[-1]
-
-    def test_following_the_steps_causes_only_the_stated_outages(self):
+    def setUp(self):
         self.lab.cache_runbook_bytecode()
         self.operators = []
-        for scenario in to_unrelated_cluster, to_clone, in_place:
+
+    def start(self, scenario, edit=None):
+        operator = Operator(*scenario(lab.Estate(self.lab, f"estate{len(self.operators)}")), edit)
+        self.operators.append(operator)
+        operator.account.create_keys(operator.source, "alice")
+        return operator
+
+    def test_following_the_steps_causes_only_the_stated_outages(self):
+        for scenario in to_unrelated_cluster, to_clone, in_place, to_kms:
             with self.subTest(scenario.__name__):
                 self.start(scenario).migrate_twice()
-        for mistake, (scenario, outage, edit) in MISTAKES.items():
-            with self.subTest(mistake), self.assertRaisesRegex(Outage, outage):
+        for mistake, (scenario, failure, edit) in MISTAKES.items():
+            with self.subTest(mistake), self.assertRaisesRegex((Outage, UnknownSentence), failure):
                 self.start(scenario, edit).migrate_twice()
-        unused = set(ACTIONS.values()).difference(*(operator.used_actions for operator in self.operators))
+        unused = set(" ".join(ACTIONS.values()).split()).difference(*(each.used_actions for each in self.operators))
         self.assertEqual(unused, set(), "No step asked for these actions.")
 
 

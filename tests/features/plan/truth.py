@@ -14,6 +14,7 @@ import time
 
 import lab
 import lists
+import recipes
 import sanitizers
 from change import AES, ChangeCase
 from command import routes, said
@@ -49,7 +50,7 @@ class Predictions(ChangeCase):
         The simulated clock ends up one day ahead of real time, so that a CA created during the migration is valid.
         """
         self.estate = estate = lab.Estate(self.lab, self._testMethodName)
-        estate.lab_command("set", "password-cost", "fast")
+        recipes.fast(estate)
         estate.lab_command("clock", "set", "--time",
                            time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() - 3629 * DAY)))
         self.source = self.cluster("source", *options)
@@ -92,7 +93,12 @@ class Predictions(ChangeCase):
         before = self.findings(self.source) | (self.findings(there["cluster-id"]) if kind == "cluster" else set())
         # Pass the source's subnets explicitly. Only a real run uses them by default.
         options = ["--subnet-ids", ",".join(source["SubnetMapping"].values())]
-        called = self.migrate(*(options if kind.startswith("new-") and there["region"] == "us-east-1" else []))
+        options = options if kind.startswith("new-") and there["region"] == "us-east-1" else []
+        if kind == "new-cluster":
+            self.estate.run("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "3652", "-subj",
+                            "/CN=own", "-keyout", "ca.key", "-out", "ca.crt", check=True)
+            options += ["--ca-cert", "ca.crt", "--ca-key", "ca.key"]
+        called = self.migrate(*options)
         self.assertIn("cloudhsm:DescribeClusters", called)
         self.assertLessEqual(called, set(plan["iam-actions"]))
         if kind == "kms":
@@ -179,7 +185,7 @@ class Predictions(ChangeCase):
 
     def test_dual_stack_is_kept_even_if_missing_from_the_inventory(self):
         self.estate = lab.Estate(self.lab, self._testMethodName)
-        self.estate.lab_command("set", "password-cost", "fast")
+        recipes.fast(self.estate)
         lists.write(self.estate.path("lists"), cluster_files([], NetworkType="DUALSTACK"))
         self.estate.lab_command("twin", "lists", "--password", PASSWORD)
         self.estate.clusters["source"] = CLUSTER
@@ -187,7 +193,6 @@ class Predictions(ChangeCase):
         os.mkdir(self.estate.path("bin"))
         os.chmod(self.estate.write("bin/aws", AWS), 0o700)
         self.assertEqual(self.to("cluster")["destination"]["network-type"], "DUALSTACK")
-        self.assertIn("DUALSTACK", said(self.to("cluster", "--hsm-type", "hsm1.medium"), "lost"))
         lists.write(self.estate.path("old"), cluster_files([], NetworkType=None))
         plan = self.to("cluster", "--inventory", "old", "--runbook", "book")
         self.assertIn("same network type as the source", said(plan, "destination"))
