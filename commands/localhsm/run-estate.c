@@ -142,6 +142,15 @@ static int apply(
 		error_prefix(err, lab_plan_name(contents->plan_path));
 	else
 		apply_print_problems(context, &report);
+	if (report.exceeds_quota) {
+		const struct error cause = *err;
+
+		error_raisef(err, ERR_RUN,
+		    "%s. However, the temporary estate doesn't have your estate's quotas. Raise "
+		    "the quota in an empty estate, run 'localhsm snapshot save FILE' there, and "
+		    "add --snapshot FILE to this command",
+		    cause.text);
+	}
 	lab_report_done(&report);
 	return rc;
 }

@@ -75,7 +75,8 @@ struct lab_report {
 	 * verified counts as unchanged.
 	 */
 	size_t created, changed, unchanged;
-	size_t removed; /* Number of partially created clusters that were deleted. */
+	size_t removed;     /* Number of partially created clusters that were deleted. */
+	bool exceeds_quota; /* True if lab_apply() failed because of a service quota. */
 	struct lab_item {
 		/*
 		 * The name of the cluster that the resource belongs to. NULL if the resource is a

@@ -374,8 +374,10 @@ static int check_quota(const struct declared_cluster *cluster, const char *regio
 	return 0;
 }
 
-static int check_quotas(const struct lab *lab, const struct lab_plan *plan, struct error *err)
+static int check_quotas(const struct apply_job *job, struct error *err)
 {
+	const struct lab *lab = job->lab;
+	const struct lab_plan *plan = job->plan;
 	struct estate_quotas used, needed;
 	int rc = estate_quotas(lab->estate, &used, err);
 
@@ -389,6 +391,7 @@ static int check_quotas(const struct lab *lab, const struct lab_plan *plan, stru
 		rc = check_quota(
 		    &plan->clusters[i], estate_chosen_region(lab->estate), &used, &needed, err);
 	}
+	job->report->exceeds_quota = rc != 0;
 	return rc;
 }
 
@@ -477,7 +480,7 @@ int apply_find(const struct apply_job *job, struct error *err)
 			rc = check_planned_quorum(plan, &plan->clusters[i], err);
 	}
 	if (rc == 0)
-		rc = check_quotas(lab, plan, err);
+		rc = check_quotas(job, err);
 	if (rc == 0)
 		rc = apply_find_networks(lab, plan, err);
 	if (rc == 0 && plan->kms)

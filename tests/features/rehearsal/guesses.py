@@ -437,7 +437,7 @@ class Guesses(LabTest):
                     self.assertRegex(result.stdout + result.stderr, re.compile(sign, re.M))
 
     def under(self, name, estate, commands):
-        return self.shell(estate, commands, "localhsm", "run", "--network", "--guess", name, "--")
+        return self.shell(estate, commands, "localhsm", "run", "--network", "--fail-on", "never", "--guess", name, "--")
 
     def test_run_guess_option_parsing_logging_and_completion(self):
         estate = self.lab.estate("keys")

@@ -327,6 +327,13 @@ class EstateTest(RunTest):
     def test_fresh_needs_no_home(self):
         self.assertEqual("0\n", self.script(self.COUNT, "--fresh", env={"LOCALHSM_HOME": None}))
 
+    def test_the_advice_for_a_quota_of_the_temporary_estate_works(self):
+        self.estate.write("many.json", json.dumps({"clusters": [
+            {"name": f"c{i}", "admin-password": PASSWORD, "hsms": 1} for i in range(5)]}))
+        self.assertIn("add --snapshot FILE", self.run_it("--apply", "many.json", "--", "true").stderr)
+        self.script("localhsm set quota-clusters --number 5; localhsm snapshot save saved", "--fresh")
+        self.assertEqual("5\n", self.script(self.COUNT, "--snapshot", "saved", "--apply", "many.json"))
+
     def test_snapshot_and_apply(self):
         self.estate.lab_command("snapshot", "save", "saved")
         self.estate.write("more.json",
