@@ -1210,6 +1210,17 @@ class Rules(Case):
             self.localhsm("clock advance --by 30m")
             self.assertTrue(self.kms_works())
 
+    def test_key_store_repairs_wait_for_the_connection(self):
+        self.on("hsm2m")
+        store = self.make_key_store()
+        self.localhsm(f"kms disconnect-custom-key-store --custom-key-store-id {store}")
+        self.localhsm("set lag short")
+        self.repair(self.finds("key-store", "warning", store))
+        self.assertTrue(self.kms_works())
+        self.do("admin", new_password("kmsuser"))
+        self.repair(self.finds("key-store-broken", "critical", store))
+        self.assertTrue(self.kms_works())
+
     def move_key_store(self, store, cluster):
         """Follows the advice for moving a key store to a cluster that was created from a backup."""
         self.localhsm(f"kms disconnect-{store}")

@@ -53,6 +53,14 @@ void repair_disconnect_key_store(struct checker *checker)
 	bytes_append_text(&checker->command, " | grep -qv DISCONNECTED; do sleep 10; done");
 }
 
+void repair_connect_key_store(struct checker *checker)
+{
+	step_api(checker, "kms", "connect-custom-key-store", "--custom-key-store-id",
+	    checker->cluster->key_stores->id);
+	if (checker->cluster->has_lag)
+		step_localhsm(checker, "clock", "advance", "--by", "5m");
+}
+
 static bool is_disconnected(const struct checker *checker)
 {
 	return strcmp(checker->cluster->key_stores->state, "DISCONNECTED") == 0;
@@ -91,8 +99,7 @@ static void write_steps(struct checker *checker, const struct inventory_user *us
 	quoted_append_words(&checker->command, "--key-store-password");
 	bytes_append_text(&checker->command, PASSWORD);
 	if (!is_disconnected(checker) || connects)
-		step_api(
-		    checker, "kms", "connect-custom-key-store", "--custom-key-store-id", store->id);
+		repair_connect_key_store(checker);
 }
 
 /*

@@ -143,6 +143,8 @@ bool check_is_kms_user(const struct inventory *cluster, const char *username);
  * refuses to update or connect the key store.
  */
 void repair_disconnect_key_store(struct checker *checker);
+/* Adds steps that connect the key store. In an estate, its keys work when the steps have run. */
+void repair_connect_key_store(struct checker *checker);
 /*
  * Adds a repair command that resets the password for kmsuser and gives the new password to KMS. If
  * the key store is currently disconnected, the command connects it only if 'connects' is true.

@@ -85,7 +85,7 @@ static void connect_store(struct checker *checker, const struct listed_key_store
 	}
 	if (strcmp(store->state, "FAILED") == 0)
 		repair_disconnect_key_store(checker);
-	step_api(checker, "kms", "connect-custom-key-store", "--custom-key-store-id", store->id);
+	repair_connect_key_store(checker);
 }
 
 static void repair_disconnected(struct checker *checker, const struct listed_key_store *store)
