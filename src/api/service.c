@@ -81,7 +81,7 @@ static int run(struct estate *estate, const struct api_caller *caller,
 	/* A rejected call is a poll too, because some scripts wait by retrying. */
 	if (rc != 0 && !is_describe && !caller->is_internal &&
 	    error_class_of((enum error_code)rc) == CLASS_API) {
-		if (err->cause != CAUSE_VALIDATION)
+		if (err->cause != CAUSE_VALIDATION && rc != ERR_KMS_DRY_RUN)
 			(void)!estate_list_pending(estate, pending, &ignored);
 		count_poll(estate, caller);
 	}

@@ -208,6 +208,20 @@ class ErrorsTest(EndpointTest):
                                  env={"LOCALHSM_ERROR_DETAIL": "1"})
         self.assertRegex(result.stderr, r"GetPublicKey operation: \n(.*\n)*.*has no public key")
 
+    def test_only_a_refusal_gets_the_advice_to_wait(self):
+        def encrypt(*options):
+            return self.estate.run("localhsm", "kms", "encrypt", "--key-id", key, "--plaintext", "aGk=", *options,
+                                   env={"LOCALHSM_ERROR_DETAIL": "1"}).stderr
+
+        key = self.kms.create_key(MultiRegion=True)["KeyMetadata"]["KeyId"]
+        self.estate.lab_command("set", "lag", "realistic")
+        self.addCleanup(self.estate.lab_command, "set", "lag", "none")
+        self.kms.replicate_key(KeyId=key, ReplicaRegion="eu-west-1")
+        self.assertRegex(encrypt("--region", "eu-west-1"), f"{key} is still being created.* wait")
+        dry_run = encrypt("--dry-run")
+        self.assertIn("would have succeeded", dry_run)
+        self.assertNotIn("wait", dry_run)
+
     def test_invalid_contexts_tags_digests_and_principals(self):
         def tag(text):
             return {"KeyId": self.aes, "Tags": [{"TagKey": "a", "TagValue": text}]}
