@@ -459,9 +459,6 @@ MUST_CHECK int estate_quotas(
  * ERR_API_INVALID_REQUEST if the operation would be rejected.
  */
 
-/* Checks that CreateCluster accepts the HSM type and mode. */
-MUST_CHECK int estate_check_cluster_kind(
-    struct estate *estate, enum hsm_type type, enum cluster_mode mode, struct error *err);
 /*
  * Checks that a backup of an HSM could be restored to a cluster of the given type and mode.
  * 'partition' identifies the HSM's users and keys in the database.

@@ -212,13 +212,3 @@ int estate_create_cluster(struct estate *estate, const struct create_cluster_req
 		cluster_view_done(&view);
 	return rc;
 }
-
-int estate_check_cluster_kind(
-    struct estate *estate, enum hsm_type type, enum cluster_mode mode, struct error *err)
-{
-	const struct create_cluster_request request = {
-	    .hsm_type = hsm_type_name(type), .mode = cluster_mode_name(mode)};
-	int rc = choose_type(estate, &request, &type, err);
-
-	return rc != 0 ? rc : choose_mode(&request, type, &mode, err);
-}
