@@ -79,6 +79,27 @@ class DatesTest(lab.LabTest):
         self.ask("clock reset")
         self.check_dates()
 
+    def test_dates_are_correct_and_stable_after_an_old_snapshot_is_loaded(self):
+        self.ask("snapshot save fixture")
+        self.ask("snapshot load --replace fixture", env=self.wrong_clock(100 * DAY))
+        self.ask("snapshot save --replace fixture", env=self.wrong_clock(100 * DAY))
+        self.ask("snapshot load --replace fixture")
+        self.check_dates()
+
+    def test_nothing_ages_inside_a_snapshot(self):
+        later = self.wrong_clock(100 * DAY)
+        key = self.ask("kms create-key --query KeyMetadata.KeyId --output text")
+        self.ask(f"kms schedule-key-deletion --key-id {key} --pending-window-in-days 7")
+        backups = "cloudhsmv2 describe-backups --query Backups[].[BackupId,BackupState,CreateTimestamp] --output text"
+        saved = self.ask(backups)
+        self.ask("snapshot save fixture")
+        self.ask("snapshot load --replace fixture", env=later)
+        self.assertEqual(self.ask(backups, env=later), saved)
+        self.assertNotIn("backup-age", self.estate.run("localhsm", "check", env=later).stdout)
+        for days, exists in (6, True), (2, False):
+            self.ask(f"clock advance --by {days}d", env=later)
+            self.assertEqual(key in self.ask("kms list-keys --output text", env=later), exists)
+
 
 if __name__ == "__main__":
     lab.main()
