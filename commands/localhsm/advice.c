@@ -136,7 +136,7 @@ static void advise_single_hsm(
 	/* An Availability Zone's name is the Region name followed by one letter. */
 	if (strncmp(zone, estate_region_at(0), strlen(zone) - 1) != 0)
 		bytes_append_format(&text, " --region %.*s", (int)strlen(zone) - 1, zone);
-	bytes_append_char(&text, '\'');
+	bytes_append_text(&text, "' and wait until describe-clusters shows the new HSM as ACTIVE.");
 	context_hint_after(context, bytes_text(&text));
 	bytes_done(&text);
 }

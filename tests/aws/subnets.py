@@ -57,6 +57,7 @@ class SubnetTest(EndpointTest):
         self.stop()
         type(self).estate, type(self).variables = self.lab.estate("none"), variables
         self.estate.lab_command("set", "strict", strict)
+        self.estate.lab_command("set", "lag", "none")
         self.start(self.port)
 
     def create(self, subnets, region="us-east-1"):
@@ -107,9 +108,11 @@ class SubnetTest(EndpointTest):
 
     def test_run_queries_ec2_only_with_the_network_option(self):
         self.serve()
+        # Debian's boto3 lacks the parameter Mode, so it can create only the older HSM type.
+        self.estate.lab_command("clock", "set", "--time", "2025-03-01")
         for options, zone in (["--network"], "us-east-1e"), ([], "us-east-1a"):
-            script = ("import boto3; print(*boto3.client('cloudhsmv2').create_cluster(HsmType='hsm2m.medium', "
-                      f"Mode='FIPS', SubnetIds=['{subnet('us-east-1e')}'])['Cluster']['SubnetMapping'])")
+            script = ("import boto3; print(*boto3.client('cloudhsmv2').create_cluster(HsmType='hsm1.medium', "
+                      f"SubnetIds=['{subnet('us-east-1e')}'])['Cluster']['SubnetMapping'])")
             done = self.estate.run("localhsm", "run", *options, "--", sys.executable, "-c", script,
                                    env={"AWS_ENDPOINT_URL": self.ec2}, check=True)
             self.assertEqual(zone, done.stdout.strip())

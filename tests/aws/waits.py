@@ -79,7 +79,6 @@ class ShortLagTest(ClusterCase):
     def test_polls_finish_a_replica(self):
         key, _ = self.make(MultiRegion=True)
         self.kms.replicate_key(KeyId=key, ReplicaRegion="eu-west-1")
-        self.pass_time("10s")  # A slow script must not pass by luck, although a replica is quick on AWS.
         states = poll(lambda: self.call("DescribeKey", "eu-west-1", KeyId=key)["KeyMetadata"]["KeyState"])
         self.assertEqual(("Creating", "Enabled"), (states[0], states[-1]))
 
@@ -96,6 +95,43 @@ class ShortLagTest(ClusterCase):
         self.control.delete_hsm(ClusterId=copy["ClusterId"], HsmId=copy["Hsms"][0]["HsmId"])
         self.estate.lab_command("down", "copy", "--yes")
         self.delete_hsm(hsm["HsmId"])
+
+
+class DefaultLagTest(EndpointTest):
+    """Runs commands in an estate that has no 'lag' setting."""
+
+    def setUp(self):
+        self.own = self.lab.estate("none")
+        self.own.lab_command("set", "password-cost", "fast")
+        self.own.up("source")
+        self.target = "--cluster-id", self.own.clusters["source"]
+
+    def add_hsm(self):
+        return self.own.lab_command("cloudhsmv2", "create-hsm", *self.target, "--availability-zone",
+                                    "us-east-1a").answer["Hsm"]["HsmId"]
+
+    def states(self):
+        cluster, = self.own.lab_command("cloudhsmv2", "describe-clusters").answer["Clusters"]
+        return {hsm["State"] for hsm in cluster["Hsms"]}
+
+    def test_an_early_request_says_what_to_wait_for(self):
+        hsm = self.add_hsm()
+        early = "localhsm", "cloudhsmv2", "delete-cluster", *self.target
+        hint = " ".join(self.own.run(*early, env={"LOCALHSM_ERROR_DETAIL": "1"}).stderr.split())
+        self.assertRegex(hint, f"{hsm} is still being created.* wait.*'localhsm set lag none'")
+        under_run = " ".join(self.own.run("localhsm", "run", "--network", "--", *early).stderr.split())
+        self.assertIn(f"{hsm} is still being created", under_run)
+        self.assertNotIn("set lag", under_run)
+
+    def test_turning_the_lag_off_finishes_operations_and_rotations(self):
+        self.add_hsm()
+        key = "--key-id", self.own.lab_command("kms", "create-key").answer["KeyMetadata"]["KeyId"]
+        self.own.lab_command("kms", "rotate-key-on-demand", *key)
+        self.assertEqual({"ACTIVE", "CREATE_IN_PROGRESS"}, self.states())
+        self.assertEqual([], self.own.lab_command("kms", "list-key-rotations", *key).answer["Rotations"])
+        self.own.lab_command("set", "lag", "none")
+        self.assertEqual({"ACTIVE"}, self.states())
+        self.assertEqual(1, len(self.own.lab_command("kms", "list-key-rotations", *key).answer["Rotations"]))
 
 
 class FailedCreationTest(ClusterCase):

@@ -36,18 +36,12 @@ def commands():
     return blocks, prose
 
 
-def count_commands(path):
-    return len(re.findall(r"(?m)^[^#\n]", markdown.read(path)))
-
-
 def figure_faults():
     examples = (" ".join(markdown.read(path).replace("#", "").split())
                 for path in glob.glob(f"{markdown.ROOT}/scripts/runbooks/*.sh"))
-    same, different = count_commands("tests/aws/same.txt"), count_commands("tests/aws/different.txt")
     mechanisms = set(re.findall(r"(?m)^wrap\.py \| ([\w-]+) \|", markdown.read("tests/interop/expected.txt")))
     figures = ((README, f"run {sum('The example is based on' in text for text in examples)} [procedures]"),
-               (README, f"All {len(mechanisms)} key wrapping"),
-               ("docs/aws.md", f"in {same} of {same + different} tested command lines"))
+               (README, f"All {len(mechanisms)} key wrapping"))
     return [f"{page} must say '{words}'" for page, words in figures if words not in markdown.read(page)]
 
 

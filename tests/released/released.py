@@ -142,6 +142,9 @@ def corrected(words, text):
     if words[:2] == ["kms", "list-keys"] and text.startswith("{"):
         # KMS sorts keys by ID.
         return json.dumps({"Keys": sorted(json.loads(text)["Keys"], key=lambda key: key["KeyId"])}, indent=4) + "\n"
+    if "localhsm verify --plan rest/plan.json" in words[-1]:
+        # A key that can't be migrated stays on the source, and this plan doesn't exclude it.
+        return re.sub(r"true\n$", "false\n", text)
     if "move/result-rehearsal.csv" in words[-1]:
         # upgraded() excludes this key from the new plan.
         return text.replace('"root","alice","rotate","left"\n', '"root","alice","stays","left"\n')

@@ -93,6 +93,7 @@ step 'a cluster, as the user makes it'
 cat >"$lab/cluster.sh" <<'END'
 set -euo pipefail
 PATH=/opt/cloudhsm/bin:$PATH
+localhsm set lag none >/dev/null
 subnet=$(localhsm status --output json | jq -r '.data.subnets[0]."subnet-id"')
 CLUSTER_ID=$(localhsm cloudhsmv2 create-cluster --hsm-type hsm2m.medium --mode FIPS \
 	--subnet-ids "$subnet" --query Cluster.ClusterId --output text)

@@ -69,8 +69,6 @@ ELSEWHERE["localhsm status"] = {"cluster-id"}  # tests/features/up/names.py pass
 # These options need an application or a link: tests/features/drill has them.
 ELSEWHERE["localhsm drill"] = {"allow-failed-requests", "allow-no-recovery", "use-original", "recover-within",
                                "request", "requests", "network"}
-# The tests in tests/features/check use this synonym of --inventory.
-ELSEWHERE["localhsm check"] = {"lists"}
 # The commands share one implementation of --save, which tests/features/document/verdicts.py tests.
 for tool in "check compare doctor drill parity plan report status twin verify".split():
     ELSEWHERE.setdefault(f"localhsm {tool}", set()).add("save")

@@ -169,6 +169,7 @@ class FirstStepTest(TerminalLab):
         # Either of the two will do.
         for step in keys[1], keys[2]:
             self.estate.shell(step.replace("\r\n", "\n"))
+            self.estate.shell("while localhsm cloudhsmv2 describe-clusters | grep -q CREATE_IN_PROGRESS; do :; done")
             self.estate.ask("key", "list", as_user=ALICE)
             self.estate.run("configure-cli", "--enable-key-availability-check", check=True)
         with self.terminal("cloudhsm-cli") as terminal:

@@ -24,7 +24,7 @@ static void advise_new_hsm(const struct connection *connection, struct error *er
 		return;
 	error_advise(err,
 	    "Add an HSM with 'localhsm cloudhsmv2 create-hsm --cluster-id %s --availability-zone "
-	    "<ZONE> --region %s'.",
+	    "<ZONE> --region %s', and wait until it is ACTIVE.",
 	    cluster_id, row.region);
 	cluster_row_done(&row);
 }

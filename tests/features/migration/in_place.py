@@ -45,6 +45,7 @@ class InPlaceTest(LabTest):
         self.modify()
         self.expect("ACTIVE", "hsm1.medium", blames_sdk3=True)
         self.advance("1h")
+        self.estate.ask("user", "list")  # AWS also requires a recent client.
         self.modify()
         self.expect("ACTIVE", "hsm2m.medium", blames_sdk3=False)
 

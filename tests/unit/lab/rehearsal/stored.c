@@ -100,12 +100,13 @@ START_TEST(a_deleted_leniency_is_listed_in_a_sentence)
 }
 END_TEST
 
-START_TEST(unknown_identifiers_are_shown_as_stored)
+START_TEST(unknown_identifiers_are_listed_in_a_sentence)
 {
 	add_old_row("WRAP\nWRAP_PATHS\nlenient: WRAP_PATH");
 	read_rehearsal(2, 1);
-	ck_assert_str_eq(rehearsal.guesses.at[0].text, "WRAP");
-	ck_assert_str_eq(rehearsal.guesses.at[1].text, "WRAP_PATHS");
+	ck_assert_str_eq(rehearsal.guesses.at[0].text,
+	    "Another version of localhsm relied on a guess about AWS, and recorded it as WRAP.");
+	ck_assert_ptr_nonnull(strstr(rehearsal.guesses.at[1].text, "as WRAP_PATHS."));
 	ck_assert_ptr_nonnull(strstr(rehearsal.leniencies.at[0].text, "as WRAP_PATH."));
 	ck_assert_ptr_null(rehearsal.leniencies.at[0].leniency);
 }
@@ -121,7 +122,7 @@ int main(void)
 	tcase_add_test(rows, an_old_row_is_shown_as_stored);
 	tcase_add_test(rows, former_leniency_that_aws_accepts_is_omitted);
 	tcase_add_test(rows, a_deleted_leniency_is_listed_in_a_sentence);
-	tcase_add_test(rows, unknown_identifiers_are_shown_as_stored);
+	tcase_add_test(rows, unknown_identifiers_are_listed_in_a_sentence);
 	suite_add_tcase(suite, rows);
 	return unit_run(suite);
 }
