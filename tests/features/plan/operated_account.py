@@ -325,10 +325,7 @@ class Account:
         for command in self.application.key_commands(key):
             self.as_user(cluster, owner, command)
         if self.key_store:
-            try:
-                kms_key = self.kms("create-key", "--origin", "AWS_CLOUDHSM", "--custom-key-store-id", self.key_store)
-            except lab.CommandFailed as failure:
-                raise Outage(f"KMS can't create a key.\n{failure}") from None
+            kms_key = self.kms("create-key", "--origin", "AWS_CLOUDHSM", "--custom-key-store-id", self.key_store)
             encrypted = self.kms("encrypt", "--key-id", kms_key["KeyMetadata"]["KeyId"], "--plaintext", "aGk=")
             key = key._replace(ciphertext=encrypted["CiphertextBlob"])
         self.application.keys.append(key)
@@ -344,7 +341,10 @@ class Account:
     # The key store
 
     def kms(self, *words):
-        return json.loads(self.estate.lab_command("kms", *words).stdout or "{}")
+        try:
+            return json.loads(self.estate.lab_command("kms", *words).stdout or "{}")
+        except lab.CommandFailed as failure:
+            raise Outage(f"KMS rejects a request about the key store.\n{failure}") from None
 
     def key_store_command(self, verb, *options):
         self.kms(f"{verb}-custom-key-store", "--custom-key-store-id", self.key_store, *options)
