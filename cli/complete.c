@@ -283,7 +283,7 @@ static bool add_children(struct completion *completion, const char *path)
 	bool any = false;
 
 	while (table_next_child(completion->program, path, &at, &child)) {
-		if (child.hidden || (completion->session && starts_session(completion, path, &child)))
+		if (completion->session && starts_session(completion, path, &child))
 			continue;
 		add_fitting(completion, child.name);
 		any = true;

@@ -117,8 +117,6 @@ static const char *nearest_command(
 	size_t at = 0, count = 0;
 
 	while (children && names && table_next_child(program, path, &at, &children[count])) {
-		if (children[count].hidden)
-			continue;
 		names[count] = children[count].name;
 		count++;
 	}

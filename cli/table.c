@@ -84,18 +84,6 @@ static bool seen_before(
 	return false;
 }
 
-static bool all_hidden(const struct program *program, const char *path)
-{
-	for (size_t i = 0; i < program->n_commands; i++) {
-		const struct command *command = program->commands[i];
-
-		if ((strcmp(command->path, path) == 0 || path_below(command->path, path)) &&
-		    (command->flags & COMMAND_HIDDEN) == 0)
-			return false;
-	}
-	return true;
-}
-
 bool table_next_child(
     const struct program *program, const char *path, size_t *at, struct table_child *child)
 {
@@ -112,7 +100,6 @@ bool table_next_child(
 		if (!table_descend(program, path, child->name, child->path))
 			continue;
 		child->summary = table_summary(program, child->path);
-		child->hidden = all_hidden(program, child->path);
 		return true;
 	}
 	return false;

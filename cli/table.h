@@ -23,7 +23,6 @@ struct table_child {
 	char name[TABLE_PATH_MAX];
 	char path[TABLE_PATH_MAX];
 	const char *summary;
-	bool hidden; /* True if every command under this name is hidden. */
 };
 
 /* Returns the command whose full name is exactly 'path', or NULL. */

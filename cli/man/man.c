@@ -148,8 +148,7 @@ bool man_has_page(const struct program *program, const struct command *command)
 		if (group->description && is_parent(group->path, command->path))
 			return false;
 	}
-	return style_of_program(program)->has_command_pages && command->path[0] != '\0' &&
-	       (command->flags & COMMAND_HIDDEN) == 0;
+	return style_of_program(program)->has_command_pages && command->path[0] != '\0';
 }
 
 void man_list_pages(const struct program *program, struct bytes *out)

@@ -219,26 +219,25 @@ struct command_context {
 };
 
 enum command_flag {
-	COMMAND_HIDDEN = 1U << 0, /* The command is omitted from help, completion, and man pages. */
 	/* The command starts an interactive session after its 'run' hook succeeds. */
-	COMMAND_REPL = 1U << 1,
+	COMMAND_REPL = 1U << 0,
 	/*
 	 * The command handles secrets. Its output isn't logged, and neither is any error message
 	 * that might quote a secret.
 	 */
-	COMMAND_PRIVATE = 1U << 2,
+	COMMAND_PRIVATE = 1U << 1,
 	/*
 	 * The command's input is secret. If the command fails, its output and error message aren't
 	 * logged, because they might quote that input.
 	 */
-	COMMAND_PRIVATE_INPUT = 1U << 3,
+	COMMAND_PRIVATE_INPUT = 1U << 2,
 	/* The command logs in. If it fails, that explains the failures of the next commands. */
-	COMMAND_LOGIN = 1U << 4,
+	COMMAND_LOGIN = 1U << 3,
 	/* The remaining flags apply only to programs such as key_mgmt_util (see lines.h). */
 	/* Another command may follow this one on the same command line, as with loginHSM. */
-	COMMAND_LEADS = 1U << 5,
+	COMMAND_LEADS = 1U << 4,
 	/* This is the help command. It takes the name of another command, and has no 'run' hook. */
-	COMMAND_HELP = 1U << 6,
+	COMMAND_HELP = 1U << 5,
 };
 
 /* An entry under EXIT STATUS in a man page. */

@@ -52,16 +52,13 @@ def dump(path):
 
 
 def programs(with_look=False):
-    """{name: (commands, groups)} of the programs that have a look of their own, or of the others;
-    hidden commands are left out."""
+    """{name: (commands, groups)} of the programs that have a look of their own, or of the others."""
     found = {}
     for path in lab.built("LOCALHSM_TEST_TABLES", "tests/table/table-dump-{}"):
         table = dump(path)
         if table["look"] != with_look:
             continue
-        found[table["program"]] = (
-            [Command(table["program"], entry) for entry in table["commands"]
-             if not entry["hidden"]], table["groups"])
+        found[table["program"]] = ([Command(table["program"], entry) for entry in table["commands"]], table["groups"])
     return found
 
 

@@ -392,7 +392,6 @@ static void inspect_command(struct inspection *in, size_t index)
 	const struct command *command = in->program->commands[index];
 	const struct answer_format *format = format_of_command(command);
 	bool helps = (command->flags & COMMAND_HELP) != 0;
-	bool hidden = (command->flags & COMMAND_HIDDEN) != 0;
 
 	in->command = command;
 	inspect_path(in, index);
@@ -404,7 +403,7 @@ static void inspect_command(struct inspection *in, size_t index)
 		fault(in, "it has no description");
 	if (!command->run && !helps)
 		fault(in, "it has no run");
-	if (command->n_examples == 0 && !hidden)
+	if (command->n_examples == 0)
 		fault(in, "it has no example");
 	for (size_t i = 0; !helps && i < command->n_examples; i++)
 		inspect_example(in, &command->examples[i]);

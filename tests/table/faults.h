@@ -13,7 +13,7 @@ struct program;
  * - required options with a default, enums without choices, and reversed bounds;
  * - options without help, and one_of groups with only one option;
  * - reply fields without a type, and arrays without exactly one child;
- * - commands without a summary, description, run function, or (unless hidden) examples.
+ * - commands without a summary, description, run function, or examples.
  */
 size_t program_faults(
     const struct program *program, void (*report)(void *to, const char *fault), void *to);

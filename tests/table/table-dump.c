@@ -78,7 +78,6 @@ static void write_command(struct json_writer *writer, const struct command *comm
 	json_write_object(writer, NULL);
 	write_text(writer, "path", command->path);
 	write_text(writer, "summary", command->summary);
-	write_bool(writer, "hidden", command->flags & COMMAND_HIDDEN);
 	(void)snprintf(number, sizeof(number), "%u", command->needs);
 	json_write_raw(writer, "needs", number);
 	(void)snprintf(number, sizeof(number), "%u", command->roles);

@@ -181,7 +181,7 @@ static size_t widest_child(const struct program *program, const char *path)
 	size_t at = 0;
 
 	while (table_next_child(program, path, &at, &child)) {
-		if (!child.hidden && strlen(child.name) > width)
+		if (strlen(child.name) > width)
 			width = strlen(child.name);
 	}
 	return width;
@@ -198,8 +198,7 @@ static void append_children(
 	append_heading(has_headings ? NULL : "Commands", out);
 	while (table_next_child(program, path, &at, &child)) {
 		append_heading(table_heading(program, child.path), out);
-		if (!child.hidden)
-			append_row(out, child.name, child.summary, width);
+		append_row(out, child.name, child.summary, width);
 	}
 	append_heading(has_headings ? table_heading(program, "help") : NULL, out);
 	append_row(out, "help", "Print this message or the help of the given subcommand(s)", width);
@@ -216,10 +215,8 @@ static void append_everyday_commands(const struct program *program, struct bytes
 
 	append_heading(program->headings[0].title, out);
 	while (table_next_child(program, "", &at, &child) &&
-	       (program->n_headings == 1 || strcmp(child.path, program->headings[1].first) != 0)) {
-		if (!child.hidden)
-			append_row(out, child.name, child.summary, width);
-	}
+	       (program->n_headings == 1 || strcmp(child.path, program->headings[1].first) != 0))
+		append_row(out, child.name, child.summary, width);
 	bytes_append_format(
 	    out, "\nRun '%s help --all' to list the commands for these tasks:\n", program->name);
 	for (size_t i = 1; i < program->n_headings; i++) {

@@ -48,10 +48,8 @@ static void append_no_command(
 	bytes_append_format(out, "'%s' requires a subcommand but one was not provided",
 	    parsed->path[0] != '\0' ? parsed->path : program->name);
 	bytes_append_text(&list, "[subcommands: ");
-	while (table_next_child(program, parsed->path, &at, &child)) {
-		if (!child.hidden)
-			bytes_append_format(&list, "%s, ", child.name);
-	}
+	while (table_next_child(program, parsed->path, &at, &child))
+		bytes_append_format(&list, "%s, ", child.name);
 	bytes_append_text(&list, "help]");
 	append_list(&list, out);
 }

@@ -144,8 +144,6 @@ static void append_list(const struct program *program, const char *path, struct 
 			if (strcmp(style->sections[i].before, child.path) == 0)
 				bytes_append_text(out, style->sections[i].text);
 		}
-		if (child.hidden)
-			continue;
 		text_indent(out, style->name_column);
 		bytes_append_text(out, child.name);
 		text_indent(out, end < style->summary_column ? style->summary_column - end : 1);

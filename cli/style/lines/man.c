@@ -64,8 +64,6 @@ void lines_man_commands(const struct program *program, struct bytes *out)
 	for (size_t i = 0; i < program->n_commands; i++) {
 		const struct command *command = program->commands[i];
 
-		if ((command->flags & COMMAND_HIDDEN) != 0)
-			continue;
 		append_macro("Ss", command->path, out);
 		man_paragraphs(command->description, out);
 		bytes_clear(&syntax);

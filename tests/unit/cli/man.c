@@ -72,7 +72,6 @@ START_TEST(of_the_program)
 	    ".It Ev \"\\&TOY\\-DEBUG\"\nMore words, in two lines.\n.El\n.Pp\nThat is all.\n");
 	expect(&page, ".Sh CAVEATS\n\\&.It breaks.\n\\&'Always.'\n");
 	expect(&page, ".It 252\n");
-	ck_assert_ptr_null(strstr(bytes_text(&page), "wrong"));
 	bytes_done(&page);
 }
 END_TEST
