@@ -6,8 +6,7 @@
  * 2. A line with the name of the estate.
  * 3. A line with the ID of the tables that an unfinished upload created on the server, or 0.
  * 4. The connection string.
- * 5. The saved libpq environment variables. Each one starts with a NUL byte, so earlier releases of
- *    localhsm stop reading before them.
+ * 5. The saved libpq environment variables. Each one starts with a NUL byte.
  */
 #include "base/bytes.h"
 #include "store/private.h"

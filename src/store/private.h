@@ -340,6 +340,9 @@ MUST_CHECK int sql_collect(struct store *store, struct db_rows *rows,
  */
 MUST_CHECK int sql_list(struct store *store, struct db_rows *rows, const struct sql_reader *reader,
     const void *context, void *array, size_t *count, struct error *err);
+/* Reads the first row into 'item', which is unchanged if there is no row, and closes the cursor. */
+MUST_CHECK int sql_first(struct store *store, struct db_rows *rows, const struct sql_reader *reader,
+    const void *context, void *item, bool *found, struct error *err);
 
 /* Appends the fields of a quorum token to the MAC input. */
 struct token_row;

@@ -443,13 +443,8 @@ static int login_joined(struct connection *connection, struct hsm_link *link, st
 		rc = hash_password(&attempt, 0, err);
 	if (!rc)
 		rc = store_begin(store, STORE_NO_FLUSH, err);
-	if (!rc) {
-		rc = log_in_there(store, link, &attempt, err);
-		if (rc)
-			store_rollback(store);
-		else
-			rc = store_commit(store, err);
-	}
+	if (!rc)
+		rc = store_end(store, log_in_there(store, link, &attempt, err), err);
 	secret_wipe(&offer, sizeof(offer));
 	return rc;
 }
@@ -578,10 +573,7 @@ int client_logout(struct connection *connection, struct error *err)
 		      !connection_has_joined(connection);
 	if (!rc)
 		rc = log_out_links(connection, err);
-	if (rc)
-		store_rollback(store);
-	else
-		rc = store_commit(store, err);
+	rc = store_end(store, rc, err);
 	connection_wait_for_slow(connection);
 	connection_forget_login(connection);
 	if (!rc && reaches_all)

@@ -45,8 +45,5 @@ int snapshot_resume_clock(struct store *store, int64_t saved_at, struct error *e
 		rc = estimate_time(store, &saved_at, err);
 	if (rc == 0)
 		rc = store_clock_resume(store, saved_at, err);
-	if (rc == 0)
-		return store_commit(store, err);
-	store_rollback(store);
-	return rc;
+	return store_end(store, rc, err);
 }

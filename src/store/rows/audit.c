@@ -169,18 +169,14 @@ void store_audit_keep(struct store *store, const struct audit_row *row)
 static int has_enough(
     struct store *store, const struct audit_row *row, bool *enough, struct error *err)
 {
-	struct db_rows *s = NULL;
-	int rc = db_query(store->db, err, &s,
+	int64_t alike;
+	int rc = db_query_number(store->db, err, &alike,
 	    "SELECT count(*) FROM (SELECT opcode, response FROM audit WHERE partition = ?1 ORDER "
 	    "BY sequence DESC LIMIT ?4) AS latest WHERE opcode = ?2 AND response = ?3",
 	    "iiii", row->partition, (int64_t)row->opcode, (int64_t)row->response,
 	    (int64_t)AUDIT_ALIKE_MAX);
-	bool found = false;
 
-	if (!rc)
-		rc = db_next(s, &found, err);
-	*enough = !rc && found && sql_int(s, 0) == AUDIT_ALIKE_MAX;
-	db_done(s);
+	*enough = alike == AUDIT_ALIKE_MAX;
 	return rc;
 }
 
@@ -209,10 +205,7 @@ int store_audit_write_kept(struct store *store, struct error *err)
 	for (size_t i = 0; !rc && i < count; i++)
 		rc = write_kept(store, &kept[i], err);
 	free(kept);
-	if (!rc)
-		return store_commit(store, err);
-	store_rollback(store);
-	return rc;
+	return store_end(store, rc, err);
 }
 
 /* Streams as they are read */
@@ -310,6 +303,8 @@ static int read_row(
 	return rc;
 }
 
+static const struct sql_reader row_reader = {sizeof(struct audit_row), read_row, NULL};
+
 static int read_audit(
     struct store *store, struct db_rows *s, const void *context, void *item, struct error *err)
 {
@@ -325,7 +320,6 @@ static int read_audit(
 int store_audit_latest(struct store *store, uint64_t opcodes, size_t most, struct audit_row **rows,
     size_t *count, struct error *err)
 {
-	static const struct sql_reader reader = {sizeof(struct audit_row), read_row, NULL};
 	struct sql_items streams = {NULL, 0};
 	struct db_rows *s = NULL;
 	int rc = list_streams(store, NULL, NULL, &streams, err);
@@ -339,7 +333,7 @@ int store_audit_latest(struct store *store, uint64_t opcodes, size_t most, struc
 		    " ORDER BY number DESC LIMIT ?2",
 		    "ii", (int64_t)opcodes, (int64_t)most);
 	if (!rc)
-		rc = sql_list(store, s, &reader, &streams, rows, count, err);
+		rc = sql_list(store, s, &row_reader, &streams, rows, count, err);
 	free(streams.items);
 	return rc;
 }
@@ -347,7 +341,6 @@ int store_audit_latest(struct store *store, uint64_t opcodes, size_t most, struc
 int store_audit_changes(struct store *store, const char *cluster_id, uint64_t opcodes,
     struct audit_row **rows, size_t *count, struct error *err)
 {
-	static const struct sql_reader reader = {sizeof(struct audit_row), read_row, NULL};
 	struct sql_items streams = {NULL, 0};
 	struct db_rows *s = NULL;
 	int rc = list_streams(store, cluster_id, NULL, &streams, err);
@@ -360,7 +353,7 @@ int store_audit_changes(struct store *store, const char *cluster_id, uint64_t op
 		    " ORDER BY number DESC",
 		    "it", (int64_t)opcodes, cluster_id);
 	if (!rc)
-		rc = sql_list(store, s, &reader, &streams, rows, count, err);
+		rc = sql_list(store, s, &row_reader, &streams, rows, count, err);
 	free(streams.items);
 	return rc;
 }
@@ -375,18 +368,13 @@ int store_audit_before(struct store *store, int64_t partition, int64_t number, i
 	    "iiii", partition, number, session, (int64_t)opcode);
 
 	*found = false;
-	if (!rc)
-		rc = db_next(s, found, err);
-	if (!rc && *found)
-		rc = read_row(store, s, &(struct sql_items){NULL, 0}, row, err);
-	db_done(s);
-	return rc;
+	return rc ? rc
+		  : sql_first(store, s, &row_reader, &(struct sql_items){NULL, 0}, row, found, err);
 }
 
 int store_audit_of_logins(struct store *store, int64_t partition, int login_opcode,
     int other_opcode, struct audit_row **rows, size_t *count, struct error *err)
 {
-	static const struct sql_reader reader = {sizeof(struct audit_row), read_row, NULL};
 	struct db_rows *s = NULL;
 	int rc = db_query(store->db, err, &s,
 	    "SELECT " COLUMNS " FROM audit WHERE partition = ?1 AND response = 0 AND (opcode = ?3"
@@ -394,20 +382,20 @@ int store_audit_of_logins(struct store *store, int64_t partition, int login_opco
 	    "iii", partition, (int64_t)login_opcode, (int64_t)other_opcode);
 
 	return rc ? rc
-		  : sql_list(store, s, &reader, &(struct sql_items){NULL, 0}, rows, count, err);
+		  : sql_list(store, s, &row_reader, &(struct sql_items){NULL, 0}, rows, count, err);
 }
 
 int store_audit_of_user(struct store *store, const char *username, uint64_t opcodes, int landmark,
     struct audit_row **rows, size_t *count, struct error *err)
 {
-	static const struct sql_reader reader = {sizeof(struct audit_row), read_row, NULL};
 	struct db_rows *s = NULL;
 	int rc = db_query(store->db, err, &s,
 	    "SELECT " COLUMNS " FROM audit WHERE opcode = ?3"
 	    " OR (username = ?2 AND (?1 >> CAST(opcode AS INTEGER)) & 1 = 1) ORDER BY number",
 	    "iti", (int64_t)opcodes, username, (int64_t)landmark);
 
-	return rc ? rc : sql_list(store, s, &reader, &(struct sql_items){NULL, 0}, rows, count, err);
+	return rc ? rc
+		  : sql_list(store, s, &row_reader, &(struct sql_items){NULL, 0}, rows, count, err);
 }
 
 int store_key_label(struct store *store, const char *cluster_id, uint64_t handle,

@@ -104,6 +104,8 @@ static int read_backup(
 	return row_mac_check(store, "backup", &data, s, 13, err);
 }
 
+static const struct sql_reader backup_reader = {sizeof(struct backup_row), read_backup, NULL};
+
 int store_backup_get(struct store *store, const char *backup_id, struct backup_row *row,
     bool *found, struct error *err)
 {
@@ -112,15 +114,8 @@ int store_backup_get(struct store *store, const char *backup_id, struct backup_r
 	    "SELECT " BACKUP_COLUMNS " FROM backup WHERE backup_id = ?", "t", backup_id);
 
 	*found = false;
-	if (!rc)
-		rc = db_next(s, found, err);
-	if (!rc && *found)
-		rc = read_backup(store, s, NULL, row, err);
-	db_done(s);
-	return rc;
+	return rc ? rc : sql_first(store, s, &backup_reader, NULL, row, found, err);
 }
-
-static const struct sql_reader backup_reader = {sizeof(struct backup_row), read_backup, NULL};
 
 int store_backup_list(
     struct store *store, struct backup_row **rows, size_t *count, struct error *err)
@@ -188,12 +183,7 @@ int store_backup_newest_of(struct store *store, const char *cluster_id, size_t s
 	    (int64_t)BACKUP_DELETED, (int64_t)skipped);
 
 	*found = false;
-	if (!rc)
-		rc = db_next(s, found, err);
-	if (!rc && *found)
-		rc = read_backup(store, s, NULL, row, err);
-	db_done(s);
-	return rc;
+	return rc ? rc : sql_first(store, s, &backup_reader, NULL, row, found, err);
 }
 
 int store_backup_count_of(

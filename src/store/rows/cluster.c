@@ -185,6 +185,14 @@ static int read_cluster(
 	return rc;
 }
 
+static void cluster_item_done(void *item)
+{
+	cluster_row_done(item);
+}
+
+static const struct sql_reader cluster_reader = {
+    sizeof(struct cluster_row), read_cluster, cluster_item_done};
+
 int store_cluster_get(struct store *store, const char *cluster_id, struct cluster_row *row,
     bool *found, struct error *err)
 {
@@ -193,21 +201,8 @@ int store_cluster_get(struct store *store, const char *cluster_id, struct cluste
 	    "SELECT " CLUSTER_COLUMNS " FROM cluster WHERE cluster_id = ?", "t", cluster_id);
 
 	*found = false;
-	if (!rc)
-		rc = db_next(s, found, err);
-	if (!rc && *found)
-		rc = read_cluster(store, s, NULL, row, err);
-	db_done(s);
-	return rc;
+	return rc ? rc : sql_first(store, s, &cluster_reader, NULL, row, found, err);
 }
-
-static void cluster_item_done(void *item)
-{
-	cluster_row_done(item);
-}
-
-static const struct sql_reader cluster_reader = {
-    sizeof(struct cluster_row), read_cluster, cluster_item_done};
 
 int store_cluster_list(
     struct store *store, struct cluster_row **rows, size_t *count, struct error *err)

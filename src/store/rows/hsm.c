@@ -117,13 +117,8 @@ int store_hsm_list(struct store *store, const char *cluster_id, struct hsm_row *
 static int read_one_hsm(
     struct store *store, struct db_rows *s, struct hsm_row *row, bool *found, struct error *err)
 {
-	int rc = db_next(s, found, err);
-
 	memset(row, 0, sizeof(*row));
-	if (!rc && *found)
-		rc = read_hsm(store, s, NULL, row, err);
-	db_done(s);
-	return rc;
+	return sql_first(store, s, &hsm_reader, NULL, row, found, err);
 }
 
 int store_hsm_by_ip(
@@ -162,14 +157,11 @@ int store_hsm_get(
 int store_fault_exists(
     struct store *store, const char *hsm_id, const char *kind, bool *exists, struct error *err)
 {
-	struct db_rows *s = NULL;
-	int rc = db_query(store->db, err, &s, "SELECT 1 FROM fault WHERE hsm_id = ? AND kind = ?",
-	    "tt", hsm_id, kind);
+	int64_t number;
+	int rc = db_query_number(store->db, err, &number,
+	    "SELECT 1 FROM fault WHERE hsm_id = ? AND kind = ?", "tt", hsm_id, kind);
 
-	*exists = false;
-	if (!rc)
-		rc = db_next(s, exists, err);
-	db_done(s);
+	*exists = number != 0;
 	return rc;
 }
 

@@ -91,18 +91,18 @@ static int read_row(struct store *store, struct db_rows *s, const void *context 
 	return row_mac_check(store, "kms", &data, s, 6, err);
 }
 
+static const struct sql_reader reader = {sizeof(struct kms_row), read_row, done};
+
 #define COLUMNS "SELECT number, kind, region, name, owner, record, mac FROM kms WHERE "
 
 /* Reads at most one row, and closes the cursor. */
 static int read_one(
     struct store *store, struct db_rows *s, struct kms_row *row, bool *found, struct error *err)
 {
-	int rc = db_next(s, found, err);
+	int rc;
 
 	*row = (struct kms_row){.number = 0};
-	if (!rc && *found)
-		rc = read_row(store, s, NULL, row, err);
-	db_done(s);
+	rc = sql_first(store, s, &reader, NULL, row, found, err);
 	if (rc || !*found)
 		kms_row_done(row);
 	return rc;
@@ -158,7 +158,6 @@ static int query_sorted(struct store *store, const struct kms_query *query, int6
 int store_kms_list(struct store *store, const struct kms_query *query, struct kms_row **rows,
     size_t *count, struct error *err)
 {
-	static const struct sql_reader reader = {sizeof(struct kms_row), read_row, done};
 	int64_t limit = query->limit ? (int64_t)query->limit : INT64_MAX;
 	struct db_rows *s = NULL;
 	int rc;

@@ -144,3 +144,14 @@ int sql_list(struct store *store, struct db_rows *rows, const struct sql_reader 
 	*count = items.count;
 	return 0;
 }
+
+int sql_first(struct store *store, struct db_rows *rows, const struct sql_reader *reader,
+    const void *context, void *item, bool *found, struct error *err)
+{
+	int rc = db_next(rows, found, err);
+
+	if (rc == 0 && *found)
+		rc = reader->read(store, rows, context, item, err);
+	db_done(rows);
+	return rc;
+}

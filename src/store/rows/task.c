@@ -29,20 +29,11 @@ static int read_row(
 	return sql_text(s, 3, task->resource_id, sizeof(task->resource_id), err);
 }
 
-static int read_task(struct db_rows *s, struct task_row *task, bool *found, struct error *err)
-{
-	int rc = db_next(s, found, err);
-
-	if (!rc && *found)
-		rc = read_row(NULL, s, NULL, task, err);
-	db_done(s);
-	return rc;
-}
+static const struct sql_reader reader = {sizeof(struct task_row), read_row, NULL};
 
 int store_task_list(
     struct store *store, int64_t by, struct task_row **rows, size_t *count, struct error *err)
 {
-	static const struct sql_reader reader = {sizeof(struct task_row), read_row, NULL};
 	struct db_rows *s = NULL;
 	int rc = db_query_cached(store->db, err, &s, mark_version(store, MARK_SETUP),
 	    "SELECT " TASK_COLUMNS " FROM task WHERE due <= ? ORDER BY due, id", "i", by);
@@ -60,7 +51,7 @@ int store_task_next(
 
 	*found = false;
 	if (!rc)
-		rc = read_task(s, task, found, err);
+		rc = sql_first(store, s, &reader, NULL, task, found, err);
 	*found = *found && task->due <= by;
 	return rc;
 }
@@ -74,7 +65,7 @@ int store_task_get(struct store *store, enum task_kind kind, const char *resourc
 	    (int64_t)kind, resource_id);
 
 	*found = false;
-	return rc ? rc : read_task(s, task, found, err);
+	return rc ? rc : sql_first(store, s, &reader, NULL, task, found, err);
 }
 
 int store_task_remove(struct store *store, int64_t id, struct error *err)

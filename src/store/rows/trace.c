@@ -1,9 +1,8 @@
 /*
  * Stores trace records, which track how keys are saved, exported, and used for wrapping.
  *
- * The records are kept in the settings table. A new table would require a schema change, which
- * would lock out earlier releases. The setting "trace" contains "<on> <count>", and each setting
- * "trace:<index>" contains "<time> <base64>".
+ * The records are kept in the settings table. The setting "trace" contains "<on> <count>", and each
+ * setting "trace:<index>" contains "<time> <base64>".
  */
 #include "store/rows/trace.h"
 

@@ -112,25 +112,16 @@ int store_user_get(struct store *store, int64_t partition, const char *name, str
 	    store->db, err, &s, mark_version(store, MARK_SETUP), get_user, "it", partition, name);
 
 	*found = false;
-	if (!rc)
-		rc = db_next(s, found, err);
-	if (!rc && *found)
-		rc = read_user(store, s, &partition, row, err);
-	db_done(s);
-	return rc;
+	return rc ? rc : sql_first(store, s, &user_reader, &partition, row, found, err);
 }
 
 const char *store_user_logged_name(struct store *store, const char *name)
 {
 	struct error ignored = ERROR_INIT;
-	struct db_rows *s = NULL;
-	bool found = false;
-	int rc = db_query(
-	    store->db, &ignored, &s, "SELECT 1 FROM \"user\" WHERE name = ? LIMIT 1", "t", name);
+	int64_t found;
+	int rc = db_query_number(store->db, &ignored, &found,
+	    "SELECT 1 FROM \"user\" WHERE name = ? LIMIT 1", "t", name);
 
-	if (rc == 0)
-		rc = db_next(s, &found, &ignored);
-	db_done(s);
 	return rc == 0 && found ? name : REDACTED;
 }
 
