@@ -186,18 +186,11 @@ struct result certificate_store_id_at(
 static struct result append_check_value(const struct bytes *pairs, struct bytes *value)
 {
 	unsigned char hash[DIGEST_MAX];
-	struct digest *digest = NULL;
 	struct error err = ERROR_INIT;
 	size_t len = 0;
 	const unsigned char *certificate = find_pair(pairs, CKA_VALUE, &len);
-	int rc = digest_begin(HASH_SHA1, &digest, &err);
 
-	if (rc == 0)
-		rc = digest_add(digest, certificate, len, &err);
-	if (rc == 0)
-		rc = digest_end(digest, hash, &err);
-	digest_free(digest);
-	if (rc != 0)
+	if (digest_whole(HASH_SHA1, certificate, len, hash, &err) != 0)
 		return refuse_error(&err);
 	bytes_append(value, hash, CHECK_VALUE_LEN);
 	return RESULT_OK;

@@ -36,6 +36,21 @@ void crypto_append_der(struct bytes *out, unsigned char tag, const void *content
 	bytes_append(out, content, len);
 }
 
+void crypto_append_der_integer(struct bytes *out, const unsigned char *data, size_t len)
+{
+	while (len > 1 && *data == 0) {
+		data++;
+		len--;
+	}
+	if (len == 0 || (*data & 0x80) != 0) {
+		crypto_append_der_header(out, DER_INTEGER, len + 1);
+		bytes_append_u8(out, 0);
+	} else {
+		crypto_append_der_header(out, DER_INTEGER, len);
+	}
+	bytes_append(out, data, len);
+}
+
 int crypto_take_bio(BIO *bio, struct bytes *out, struct error *err)
 {
 	char *data = NULL;

@@ -24,31 +24,12 @@ static int refuse(struct error *err, const char *what)
 	return error_raise(err, ERR_KEY_NUMBERS, what);
 }
 
-/*
- * Appends an unsigned number as a DER INTEGER. DER integers are signed and have a minimal length,
- * so leading zeros are removed or added as needed.
- */
-static void append_integer(struct bytes *out, const unsigned char *data, size_t len)
-{
-	while (len > 1 && *data == 0) {
-		data++;
-		len--;
-	}
-	if (len == 0 || (*data & 0x80) != 0) {
-		crypto_append_der_header(out, DER_INTEGER, len + 1);
-		bytes_append_u8(out, 0);
-	} else {
-		crypto_append_der_header(out, DER_INTEGER, len);
-	}
-	bytes_append(out, data, len);
-}
-
 static void append_number(struct bytes *out, const BIGNUM *number)
 {
 	unsigned char data[RSA_BITS_MAX / 8];
 	int len = BN_num_bytes(number) <= (int)sizeof(data) ? BN_bn2bin(number, data) : 0;
 
-	append_integer(out, data, (size_t)len);
+	crypto_append_der_integer(out, data, (size_t)len);
 	secret_wipe(data, sizeof(data));
 }
 
@@ -147,7 +128,7 @@ static int encode_rsa(const struct key_numbers *numbers, struct bytes *out, stru
 		const BIGNUM *const all[] = {
 		    rsa.n, rsa.e, rsa.d, rsa.p, rsa.q, rsa.dp, rsa.dq, rsa.qi};
 
-		append_integer(&content, (const unsigned char *)"", 1);
+		crypto_append_der_integer(&content, (const unsigned char *)"", 1);
 		for (size_t i = 0; i < ARRAY_LENGTH(all); i++)
 			append_number(&content, all[i]);
 		crypto_append_der(out, DER_SEQUENCE, content.data, content.len);
@@ -170,7 +151,7 @@ static void encode_ec(const struct key_numbers *numbers, struct bytes *out)
 {
 	struct bytes content = BYTES_INIT;
 
-	append_integer(&content, (const unsigned char *)"\x01", 1);
+	crypto_append_der_integer(&content, (const unsigned char *)"\x01", 1);
 	crypto_append_der(&content, DER_OCTET_STRING, numbers->value.data, numbers->value.len);
 	crypto_append_der(out, DER_SEQUENCE, content.data, content.len);
 	bytes_wipe(&content);
@@ -203,7 +184,7 @@ static int make_private(enum key_type type, const struct key_numbers *numbers,
 	else if (rc == 0)
 		encode_ec(numbers, &key);
 	if (rc == 0) {
-		append_integer(&content, (const unsigned char *)"", 1);
+		crypto_append_der_integer(&content, (const unsigned char *)"", 1);
 		crypto_append_der(&content, DER_SEQUENCE, algorithm.data, algorithm.len);
 		crypto_append_der(&content, DER_OCTET_STRING, key.data, key.len);
 		crypto_append_der(&der, DER_SEQUENCE, content.data, content.len);
@@ -268,8 +249,8 @@ static int make_public(
 	int rc = append_algorithm(type, numbers->curve, &algorithm, err);
 
 	if (type == KEY_RSA) {
-		append_integer(&content, numbers->modulus.data, numbers->modulus.len);
-		append_integer(
+		crypto_append_der_integer(&content, numbers->modulus.data, numbers->modulus.len);
+		crypto_append_der_integer(
 		    &content, numbers->public_exponent.data, numbers->public_exponent.len);
 		crypto_append_der(&key, DER_SEQUENCE, content.data, content.len);
 	} else {

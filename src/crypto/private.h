@@ -192,12 +192,6 @@ enum mldsa_algorithm crypto_ml_dsa_of_object(const ASN1_OBJECT *object);
 enum mldsa_algorithm crypto_ml_dsa_of(const EVP_PKEY *key);
 
 /*
- * Converts a DER-encoded ECDSA signature to raw form (r || s), and appends it to 'signature'.
- * 'width' is the length of each integer in bytes.
- */
-bool crypto_ecdsa_halves(
-    const unsigned char *der, size_t len, size_t width, struct bytes *signature);
-/*
  * Converts a raw ECDSA signature (r || s) to DER. 'width' is the length of each integer in bytes.
  * Free the result with OPENSSL_free(). Returns NULL if memory runs out.
  */
@@ -216,6 +210,11 @@ unsigned char *crypto_ecdsa_der(const unsigned char *halves, size_t width, size_
 void crypto_append_der_header(struct bytes *out, unsigned char tag, size_t len);
 /* Appends a complete DER element, with its tag, length, and content. */
 void crypto_append_der(struct bytes *out, unsigned char tag, const void *content, size_t len);
+/*
+ * Appends an unsigned number as a DER INTEGER. DER integers are signed and have a minimal length,
+ * so leading zeros are removed or added as needed.
+ */
+void crypto_append_der_integer(struct bytes *out, const unsigned char *data, size_t len);
 /* Appends the contents of a memory BIO to 'out'. */
 MUST_CHECK int crypto_take_bio(BIO *bio, struct bytes *out, struct error *err);
 /* Encodes DER data as a PEM block (RFC 7468), and appends it to 'pem'. */

@@ -14,6 +14,7 @@
 #include "base/text.h"
 #include "cli/args.h"
 #include "commands/common/aws-path.h"
+#include "localhsm/ecdsa.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -26,9 +27,6 @@
 /* The minimum length at which an argument is assumed to be base64 data instead of a file name. */
 #define ENCODED_LENGTH_MIN 32
 #define AES_WRAP_BLOCK 8
-#define DER_INTEGER 0x02
-#define DER_SEQUENCE 0x30
-#define DER_ONE_LENGTH_BYTE 0x81
 
 /* Binary input that the user passed either as a base64 argument or in a file. */
 struct input {
@@ -304,48 +302,6 @@ void advise_wrapped_data(struct connection *connection, const struct args *args,
 }
 
 /*
- * Appends the DER INTEGER at offset '*at', left-padded with zeros to 'width' bytes, and advances
- * '*at' past it.
- */
-static bool append_der_integer(const struct bytes *der, size_t *at, size_t width, struct bytes *out)
-{
-	size_t start = *at + 2;
-
-	if (start > der->len || der->data[*at] != DER_INTEGER ||
-	    der->data[*at + 1] > der->len - start)
-		return false;
-	*at = start + der->data[*at + 1];
-	while (start < *at && der->data[start] == 0)
-		start++;
-	if (*at - start > width)
-		return false;
-	for (size_t i = *at - start; i < width; i++)
-		bytes_append_u8(out, 0);
-	bytes_append(out, der->data + start, *at - start);
-	return true;
-}
-
-/*
- * Converts an ECDSA signature from DER (RFC 3279, section 2.2.3) to the raw format, which is r
- * followed by s.
- */
-static bool convert_der(const struct bytes *der, size_t width, struct bytes *out)
-{
-	size_t at;
-
-	if (der->len < 3 || der->data[0] != DER_SEQUENCE)
-		return false;
-	at = der->data[1] == DER_ONE_LENGTH_BYTE ? 3 : 2;
-	if (der->data[at - 1] != der->len - at)
-		return false;
-	for (int i = 0; i < 2; i++) {
-		if (!append_der_integer(der, &at, width, out))
-			return false;
-	}
-	return at == der->len;
-}
-
-/*
  * Adds a hint and returns true if the signature is in DER format, with or without base64 encoding.
  */
 static bool advise_der(const struct input *input, const struct key_view *key, struct error *err)
@@ -354,8 +310,10 @@ static bool advise_der(const struct input *input, const struct key_view *key, st
 	const char *encoded = text_without_bom(input->data);
 	const bool is_encoded =
 	    is_text(input->data) && bytes_from_base64(&decoded, encoded, strlen(encoded));
-	const bool is_der = key->type == KEY_EC && convert_der(is_encoded ? &decoded : input->data,
-						       key_curve_rows[key->curve].bytes, &raw);
+	const struct bytes *der = is_encoded ? &decoded : input->data;
+	const bool is_der =
+	    key->type == KEY_EC && der->len > 0 &&
+	    crypto_ecdsa_halves(der->data, der->len, key_curve_rows[key->curve].bytes, &raw);
 
 	if (is_der) {
 		bytes_append_base64(&text, raw.data, raw.len);

@@ -88,14 +88,8 @@ static int gather(struct connection *connection, struct search *search, struct e
 static int append_hash(struct bytes *out, const struct bytes *data, struct error *err)
 {
 	unsigned char hash[DIGEST_MAX];
-	struct digest *digest = NULL;
-	int rc = digest_begin(HASH_SHA256, &digest, err);
+	int rc = digest_whole(HASH_SHA256, data->data, data->len, hash, err);
 
-	if (rc == 0)
-		rc = digest_add(digest, data->data, data->len, err);
-	if (rc == 0)
-		rc = digest_end(digest, hash, err);
-	digest_free(digest);
 	if (rc != 0)
 		return rc;
 	guess_record(GUESS_CMU_KEY_HASH);

@@ -28,28 +28,8 @@
 #include <string.h>
 
 #define EC_PRIVATE_KEY_VERSION 1
-#define NUMBER_MAX (RSA_BITS_MAX / 8)
 #define POINT_MAX 133 /* P-521, uncompressed */
 #define CRT_NUMBERS 5 /* prime1 to coefficient */
-
-/*
- * Appends a number that is not negative: its bytes without leading zeros, and one 00 where the
- * first bit would make it negative (X.690, 8.3).
- */
-static void append_integer(struct bytes *out, const unsigned char *number, size_t len)
-{
-	unsigned char content[NUMBER_MAX + 1] = {0};
-	size_t sign;
-
-	while (len > 0 && number[0] == 0) {
-		number++;
-		len--;
-	}
-	sign = len == 0 || number[0] >= 0x80 ? 1 : 0;
-	if (len > 0)
-		memcpy(content + sign, number, len);
-	crypto_append_der(out, DER_INTEGER, content, sign + len);
-}
 
 /* Big-endian, in the last bytes of out. */
 static void put_number(uint64_t number, unsigned char *out, size_t len)
@@ -64,7 +44,7 @@ static void append_number(struct bytes *out, uint64_t number)
 	unsigned char bytes[sizeof(number)];
 
 	put_number(number, bytes, sizeof(bytes));
-	append_integer(out, bytes, sizeof(bytes));
+	crypto_append_der_integer(out, bytes, sizeof(bytes));
 }
 
 /* The PEM block of a SEQUENCE with this content. */
@@ -90,8 +70,8 @@ static int rsa_reference(
 	int rc;
 
 	append_number(&content, 0); /* version: two primes */
-	append_integer(&content, info->modulus.data, info->modulus.len);
-	append_integer(&content, info->public_exponent.data, info->public_exponent.len);
+	crypto_append_der_integer(&content, info->modulus.data, info->modulus.len);
+	crypto_append_der_integer(&content, info->public_exponent.data, info->public_exponent.len);
 	append_number(&content, reference);
 	for (int i = 0; i < CRT_NUMBERS; i++)
 		append_number(&content, 0);

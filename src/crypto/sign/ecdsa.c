@@ -6,6 +6,7 @@
 
 #include "base/error.h"
 #include "crypto/private.h"
+#include "localhsm/ecdsa.h"
 
 #include <openssl/bn.h>
 #include <openssl/ec.h>

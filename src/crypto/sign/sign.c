@@ -9,6 +9,7 @@
 
 #include "base/error.h"
 #include "crypto/private.h"
+#include "localhsm/ecdsa.h"
 
 #include <openssl/ec.h>
 #include <openssl/params.h>
