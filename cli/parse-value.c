@@ -112,11 +112,7 @@ static bool is_hex(const char *word)
 {
 	if (word[0] != '0' || (word[1] != 'x' && word[1] != 'X') || word[2] == '\0')
 		return false;
-	for (word += 2; *word != '\0'; word++) {
-		if (!isxdigit((unsigned char)*word))
-			return false;
-	}
-	return true;
+	return word[2 + strspn(word + 2, "0123456789abcdefABCDEF")] == '\0';
 }
 
 static int add_to_list(struct parser *parser, const struct option_spec *option, struct value *value,

@@ -81,12 +81,7 @@ static enum input_result read_command(
 /* A pasted line may begin with the name of the program, with or without its directory. */
 static void skip_program_name(const struct program *program, struct words *words)
 {
-	const char *slash;
-
-	if (words->count == 0)
-		return;
-	slash = strrchr(words->at[0], '/');
-	if (strcmp(slash ? slash + 1 : words->at[0], program->name) == 0 &&
+	if (words->count > 0 && strcmp(basename(words->at[0]), program->name) == 0 &&
 	    leniency_allows(LENIENCY_PROGRAM_NAME))
 		words_skip(words, 1);
 }

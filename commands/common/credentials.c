@@ -6,24 +6,13 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
-/*
- * The value of a variable, in the environment itself and so open to writing: what getenv answers
- * must not be written to. NULL when the variable is empty or not set.
- */
+/* Returns NULL if the variable is empty or not set. The caller can wipe the value in place. */
 static char *variable(const char *name)
 {
-	size_t len = strlen(name);
+	char *value = getenv(name);
 
-	for (char **entry = environ; entry && *entry; entry++) {
-		if (strncmp(*entry, name, len) != 0 || (*entry)[len] != '=')
-			continue;
-		if ((*entry)[len + 1] || !guess_holds(GUESS_EMPTY_VARIABLE))
-			return *entry + len + 1;
-		break;
-	}
-	return NULL;
+	return value && (*value || !guess_holds(GUESS_EMPTY_VARIABLE)) ? value : NULL;
 }
 
 static int take_pin(

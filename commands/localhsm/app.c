@@ -16,27 +16,14 @@
 #include "localhsm/config.h"
 #include "localhsm/estate.h"
 
+#include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 static const char password_variable[] = "LOCALHSM_ADMIN_PASSWORD";
 
-/* A variable's value in the environment itself, which may be written to; NULL when it is not set.
- */
-static char *variable(const char *name)
-{
-	size_t len = strlen(name);
-
-	for (char **entry = environ; entry && *entry; entry++) {
-		if (strncmp(*entry, name, len) == 0 && (*entry)[len] == '=')
-			return *entry + len + 1;
-	}
-	return NULL;
-}
-
 int app_init(struct app *app, struct error *err)
 {
-	char *password = variable(password_variable);
+	char *password = getenv(password_variable);
 	int rc = 0;
 
 	*app = (struct app){.admin_password = SECRET_INIT};

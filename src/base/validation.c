@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "base/sentence.h"
+#include "base/text.h"
 
 #include <inttypes.h>
 #include <regex.h>
@@ -76,10 +77,8 @@ void validate_length(struct validation *validation, const struct validated *subj
 void validate_word(struct validation *validation, const struct validated *subject, const char *text,
     const char *const *words)
 {
-	for (size_t i = 0; words[i]; i++) {
-		if (strcmp(words[i], text) == 0)
-			return;
-	}
+	if (text_is_among(text, words, SIZE_MAX))
+		return;
 	begin_violation(validation, subject);
 	bytes_append_text(&validation->text, "satisfy enum value set: [");
 	for (size_t i = 0; words[i]; i++)

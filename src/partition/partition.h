@@ -547,8 +547,8 @@ bool partition_logs_key(const struct partition *partition, const struct key_view
  * Those handles are assigned consecutively. All other handles are random, and never have this bit
  * set.
  *
- * The handles must fit in 32 bits, because earlier releases of localhsm's PKCS #11 library treat
- * larger handles as certificates.
+ * The handles must fit in 32 bits, because the PKCS #11 library uses larger object IDs for
+ * certificates.
  */
 #define HANDLE_COUNTED 0x80000000U
 /*

@@ -4,8 +4,6 @@
 #include "base/error.h"
 #include "localhsm/estate.h"
 
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 void kms_put_time(

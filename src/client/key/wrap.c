@@ -8,8 +8,6 @@
 #include "store/rows/journal.h"
 
 #include <assert.h>
-#include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 struct wrapping {

@@ -6,7 +6,6 @@
 #include "estate/backup/retention.h"
 #include "store/account.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 /* An ARN says whose the backup is, and where. */

@@ -39,15 +39,6 @@ static int check_type_and_size(
 	return 0;
 }
 
-static uint64_t exponent_of(const struct key_view *view)
-{
-	uint64_t exponent = 0;
-
-	for (size_t i = 0; i < view->public_exponent.len; i++)
-		exponent = exponent << 8 | view->public_exponent.data[i];
-	return exponent;
-}
-
 static int check_material(struct connection *connection, const struct declared_key *key,
     const struct key_view *view, struct error *err)
 {
@@ -172,8 +163,8 @@ static int record_existing_key(struct connection *connection, enum hsm_type hsm,
 	half->is_there = true;
 	half->reference = view->reference;
 	key->is_partial |= view->cluster_coverage != COVERAGE_FULL;
-	if (key->has_exponent && exponent_of(view) != key->exponent)
-		key->other_exponent = exponent_of(view);
+	if (key->has_exponent && key_view_spec(view).public_exponent != key->exponent)
+		key->other_exponent = key_view_spec(view).public_exponent;
 	rc = check_material(connection, key, view, err);
 	if (rc == 0)
 		rc = check_type_and_size(key, view, err);

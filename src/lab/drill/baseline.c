@@ -1,7 +1,6 @@
 /* Records the baseline, with which every trial is compared. */
 #include "lab/drill/private.h"
 
-#include "base/plural.h"
 #include "base/ports.h"
 #include "base/scratch.h"
 #include "base/text.h"

@@ -82,9 +82,7 @@ static bool read_heading(const char *text, const char *heading, uint64_t *number
 
 static void copy_file_name(const char *path, struct sdk3_subject *subject)
 {
-	const char *slash = strrchr(path, '/');
-
-	reader_copy_text(slash ? slash + 1 : path, subject->file, sizeof(subject->file));
+	reader_copy_text(basename(path), subject->file, sizeof(subject->file));
 }
 
 /*

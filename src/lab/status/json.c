@@ -2,7 +2,6 @@
 #include "lab/status.h"
 
 #include "lab/document/columns.h"
-#include "lab/steps.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -280,23 +280,16 @@ static bool is_spelled(const char *word, const char *text)
 	return word[strspn(word, "'\"")] == '\0';
 }
 
-static const char *file_name(const char *path)
-{
-	const char *slash = strrchr(path, '/');
-
-	return slash ? slash + 1 : path;
-}
-
 /* Returns true if 'word' is the file name 'name' or a path to such a file. Quotes are ignored. */
 static bool is_named(const char *word, const char *name)
 {
-	return !strchr(word, '=') && is_spelled(file_name(word), name);
+	return !strchr(word, '=') && is_spelled(basename(word), name);
 }
 
 /* Appends a path that is_named() has accepted, with another file name but the same quotes. */
 static void append_renamed(const char *path, const char *name, struct bytes *out)
 {
-	const char *old = file_name(path) + strspn(file_name(path), "'\"\\");
+	const char *old = basename(path) + strspn(basename(path), "'\"\\");
 
 	bytes_append(out, path, (size_t)(old - path));
 	bytes_append_format(out, "%s%s", name, old + strcspn(old, "'\""));

@@ -21,11 +21,6 @@
 
 #define CHANGES_SHOWN 3
 
-static const char *name_of(const char *path)
-{
-	return strrchr(path, '/') + 1;
-}
-
 /*
  * Ignores caches, client logs, and SQLite's shared memory files. These change even when other
  * programs only read data.
@@ -37,11 +32,11 @@ static bool is_ignored(const struct setup *setup, const char *path)
 	for (size_t i = 0; i < covers->count; i++) {
 		const char *rest = path_within(covers->items[i].real, path);
 
-		if (rest && (strcmp(name_of(covers->items[i].real), "run") == 0 ||
+		if (rest && (strcmp(basename(covers->items[i].real), "run") == 0 ||
 				strcmp(rest, "/client/run") == 0 || strstr(rest, "-shm")))
 			return true;
 	}
-	return path[0] != '/' || strcmp(name_of(path), ".cache") == 0;
+	return path[0] != '/' || strcmp(basename(path), ".cache") == 0;
 }
 
 static bool is_estate_file(const struct setup *setup, const char *path)
@@ -50,7 +45,7 @@ static bool is_estate_file(const struct setup *setup, const char *path)
 
 	for (const char *at = NULL;
 	     (at = sandbox_next_place(places, SANDBOX_ESTATE, at)) != NULL;) {
-		if (path_within(at, path) && starts_with(name_of(path), "estate."))
+		if (path_within(at, path) && starts_with(basename(path), "estate."))
 			return true;
 	}
 	return false;

@@ -9,7 +9,6 @@
 
 #include "base/attributes.h"
 #include "base/text.h"
-#include "lab/drill/events.h"
 #include "lab/drill/state.h"
 
 #include <string.h>
