@@ -16,6 +16,9 @@
 #define MATERIAL_FILE_MAX ((size_t)64 * 1024)
 /* Shorter values can consist of hexadecimal or base64 digits by chance. */
 #define DIGITS_MIN 16
+#define BASE64_DIGITS_MIN 22 /* The length of a 128-bit key in base64, without padding. */
+#define LOWERCASE "abcdefghijklmnopqrstuvwxyz"
+#define UPPERCASE "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 /* The characters that bytes_from_base64() skips. */
 #define BLANKS " \t\n\v\f\r"
 
@@ -59,22 +62,41 @@ static bool looks_like_base64(const char *text)
 	return is_base64;
 }
 
+/*
+ * Recognizes base64 that lacks its padding or uses the URL-safe alphabet, as in a JSON Web Key. So
+ * that a passphrase isn't mistaken for it, the text must be one word with letters of both cases.
+ */
+static bool looks_like_url_safe_base64(const char *text)
+{
+	const size_t len = strspn(text, LOWERCASE UPPERCASE "0123456789+/-_");
+
+	return len >= BASE64_DIGITS_MIN && len % 4 != 1 &&
+	       text[len + strspn(text + len, "=" BLANKS)] == '\0' && strpbrk(text, LOWERCASE) &&
+	       strpbrk(text, UPPERCASE);
+}
+
 static int check_file_text(const struct place *place, const struct decoded *text, struct error *err)
 {
-	bool is_hexadecimal;
+	bool is_hexadecimal, is_standard;
 
 	if (text->len < DIGITS_MIN || strlen(text->start) != text->len)
 		return 0;
 	is_hexadecimal = looks_hexadecimal(text->start);
-	if (!is_hexadecimal && !looks_like_base64(text->start))
+	is_standard = is_hexadecimal || looks_like_base64(text->start);
+	if (!is_standard && !looks_like_url_safe_base64(text->start))
 		return 0;
 	return place_refuse_member(place, sources[FROM_FILE], err,
 	    "the file must contain the key's raw bytes, but it appears to contain %s text. If the "
-	    "text encodes the key, convert the file with '%s'.%s If the text itself is the secret, "
+	    "text encodes the key, convert the file with '%s'.%s%s If the text itself is the "
+	    "secret, "
 	    "run 'base64 -w0' on the file, and put the output in the 'material' field instead",
 	    is_hexadecimal ? "hexadecimal" : "base64", is_hexadecimal ? "xxd -r -p" : "base64 -di",
 	    text->copy.len > 0 ? " That command can't read UTF-16, so first save the file as UTF-8."
-			       : "");
+			       : "",
+	    is_standard ? ""
+			: " Before you convert it, replace each '-' with '+' and each '_' with "
+			  "'/', and append '=' "
+			  "until the length is a multiple of 4.");
 }
 
 /* Rejects a file that appears to encode the key, because its raw bytes would be a different key. */

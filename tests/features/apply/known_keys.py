@@ -200,8 +200,12 @@ class KnownKeyTest(ApplyTest):
                 self.apply(key(name, {"material": kept}))
         self.estate.write("wide", AES_KEY.hex().encode("utf-16"))
         self.assert_rejected(key("wide", {"material-file": "wide"}), "first save the file as UTF-8")
-        self.estate.write("phrase", "a secret, as text!")
-        self.apply(key("phrase", {"material-file": "phrase"}))
+        for name, text in ("unpadded", encode(AES_KEY).rstrip("=")), ("url-safe", "-_" + encode(bytes(range(24)))[2:]):
+            self.estate.write(name, text + "\n")
+            self.assert_rejected(key(name, {"material-file": name}), "is a multiple of 4. If the text itself")
+        for name, text in ("phrase", "a secret, as text!"), ("words", "a-secret-that-has-many-words"):
+            self.estate.write(name, text)
+            self.apply(key(name, {"material-file": name}))
         self.apply(key("zeros", {"material": encode(bytes(24))}))
 
     def test_hexadecimal_material_of_a_kms_key_is_rejected(self):
