@@ -170,13 +170,13 @@ struct trial_password {
 #define PASSWORD_FINGERPRINT(sum) ((sum)*PASSWORD_FACTOR >> 24)
 
 #define TRIAL_DIGEST_LEN 32
-#define TRIAL_WRAP_ENCODINGS 3
+#define TRIAL_WRAP_ENCODINGS 4
 
 struct trial_wrap {
 	uint64_t reference; /* The reference of the key that was wrapped. */
 	/* These digests identify the material of both keys. See struct wrapped_key. */
 	unsigned char payload[TRIAL_DIGEST_LEN], wrapping_key[TRIAL_DIGEST_LEN];
-	/* The fingerprints of the export's first bytes in binary, base64, and hex. */
+	/* The fingerprints of the export's first bytes in binary, base64, and both cases of hex. */
 	struct trial_password encodings[TRIAL_WRAP_ENCODINGS];
 };
 

@@ -152,10 +152,16 @@ static void record_password(
 	(void)append(TRIAL_PASSWORDS, (const char *)&record, sizeof(record));
 }
 
+static void append_uppercase_hex(struct bytes *text, const void *data, size_t len)
+{
+	for (size_t i = 0; i < len; i++)
+		bytes_append_format(text, "%02X", ((const unsigned char *)data)[i]);
+}
+
 static void record_wrapped_key(struct trial_wrap *wrap, const unsigned char *data, size_t len)
 {
 	static void (*const encoders[TRIAL_WRAP_ENCODINGS])(struct bytes *, const void *,
-	    size_t) = {bytes_append, bytes_append_base64, bytes_append_hex};
+	    size_t) = {bytes_append, bytes_append_base64, bytes_append_hex, append_uppercase_hex};
 
 	for (size_t i = 0; len >= WRAPPED_START && i < ARRAY_LENGTH(encoders); i++) {
 		struct bytes text = BYTES_INIT;

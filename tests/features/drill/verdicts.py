@@ -602,7 +602,8 @@ class MissingWorkTest(DrillCase):
                     {} <scratch >$key.out && alice key delete --filter attr.label=$key || status=1
             done
             exit $status"""
-        for program, passes in ("gzip", False), ("cat", True):
+        uppercase_hex = "{ jq -er .data.wrapped_key_data | base64 -d | basenc --base16; }"
+        for program, passes in ("gzip", False), ("cat", True), (uppercase_hex, True):
             self.assertEqual(self.verdicts(script.format(program), "key-delete:1:refuses")[0][0], "stuck")
             self.assertEqual(self.report["passed"], passes)
             self.assertEqual(bool(re.search("not fully tested.* with 'cat' or 'cp'", self.report["summary"])),

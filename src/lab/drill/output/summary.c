@@ -224,10 +224,11 @@ static void append_warnings(const struct drill_view *view, struct bytes *out)
 	if (view->drill->n_unreadable_exports > 0)
 		bytes_append_format(out,
 		    " The command wraps and deletes %zu %s whose export the drill can't find in "
-		    "the "
-		    "command's files, so the loss of an export was not tested. During the drill, "
-		    "replace the step that compresses, encrypts, or uploads the export with 'cat' "
-		    "or 'cp', and write the result to the working directory.",
+		    "the command's files, so the loss of an export was not tested. During the "
+		    "drill, replace the step that compresses, encrypts, or uploads the export with "
+		    "'cat' or 'cp', and write the result to the working directory. An export in "
+		    "/tmp or in a path of --use-original doesn't count, because all trials share "
+		    "it.",
 		    COUNTED(view->drill->n_unreadable_exports, "key"));
 	if (incomplete)
 		bytes_append_format(out,
