@@ -790,6 +790,19 @@ class ElsewhereTest(IsolationCase):
                 self.assertBlocked(machine, f"exec 2>>{log}; carol || {{ echo >{self.file}; }}", str(self.file),
                                    "--use-original", f"{self.vault}/logs")
 
+    def test_new_error_is_found_in_a_temporary_log_that_the_script_names(self):
+        logs = tempfile.mkdtemp(prefix="localhsm-test.", dir="/var/tmp")
+        self.addCleanup(shutil.rmtree, logs)
+        for machine in one_of(self, WITH_MOUNTS, WITHOUT_MOUNTS):
+            for redirection in f"2>>{logs}/job-$$.log", f"2>{logs}/log", f"2>{logs}/log", f"2>>${{LOG:-{logs}/log}}":
+                self.assertBlocked(machine, f"exec {redirection}; echo >{self.file} || :; carol", str(self.file))
+            self.passes(machine, f"exec 2>>{logs}/log; echo begun >&2; carol", *self.TRIAL)
+
+    def test_write_to_a_relative_path_is_found_in_the_baseline(self):
+        for machine in all_of(self, WITH_MOUNTS, WITHOUT_MOUNTS):
+            for write in "echo new >escrow", "cp /dev/null escrow", "rm -f escrow":
+                self.assertBlocked(machine, f"(cd {self.vault}; {write}) || :; carol", "escrow'?: ")
+
     def test_message_without_a_path_is_quoted(self):
         for machine in one_of(self, WITH_MOUNTS, WITHOUT_MOUNTS):
             self.assertBlocked(machine, f"cd {self.vault}; carol || /bin/cp /dev/null escrow", "escrow': ")

@@ -52,12 +52,27 @@ static void add_directory(const struct setup *setup, const char *path, bool is_o
 	    (struct private_directory){pool_text(setup->pool, real), is_optional};
 }
 
+/* Records the literal start of a word such as /tmp/job.log, or -/tmp/job} in ${LOG:-/tmp/job}. */
+static void add_temporary_prefix(const struct setup *setup, const char *word)
+{
+	static const char *const directories[] = {"/tmp/", "/var/tmp/", "/dev/shm/"};
+	const char *path = word + strspn(word, "-");
+	const size_t len = strcspn(path, PATH_SEPARATORS "{}%");
+
+	for (size_t i = 0; i < ARRAY_LENGTH(directories); i++) {
+		if (starts_with(path, directories[i]) && len > strlen(directories[i]))
+			drill_names_add(setup->pool, &setup->isolation->temporary_prefixes,
+			    pool_copy(setup->pool, path, len));
+	}
+}
+
 static void add_mentioned(const struct setup *setup, const char *text)
 {
 	while (*(text += strspn(text, PATH_SEPARATORS)) != '\0') {
 		const size_t len = strcspn(text, PATH_SEPARATORS);
 		const char *up = memmem(text, len, "../..", strlen("../.."));
 
+		add_temporary_prefix(setup, text);
 		text += len;
 		if (up)
 			drill_names_add(setup->pool, &setup->isolation->mentioned,

@@ -364,6 +364,22 @@ struct obstacles obstacles_find(const struct setup *setup, size_t number)
 	return search_run(setup, number, NULL);
 }
 
+/* Recognizes a failed write to a relative path, in the words of the shells and the GNU tools. */
+static bool reports_relative_write(const char *line)
+{
+	static const char *const phrases[] = {": line ", "cannot create", "cannot touch",
+	    "cannot remove", "cannot move", "for writing"};
+	const char *message = skip_program(line);
+
+	for (size_t i = 0; i < ARRAY_LENGTH(phrases); i++) {
+		const char *at = strstr(message, phrases[i]);
+
+		if (at)
+			return !strstr(at, " /") && !strstr(at, "'/") && !strstr(at, "\"/");
+	}
+	return false;
+}
+
 const char *obstacles_describe(
     const struct setup *setup, size_t number, const struct listing *before)
 {
@@ -372,11 +388,15 @@ const char *obstacles_describe(
 
 	if (found.explanation || found.denials.count == 0)
 		return found.explanation;
-	/* "Permission denied" has many causes, so a line counts only if the first run lacked it. */
+	/*
+	 * "Permission denied" has many causes, so a line counts only if the first run lacked it, or
+	 * if it reports a write that might have followed a 'cd' out of the copies.
+	 */
 	if (!setup->isolation->has_mounts && !found.needs_public_directory)
 		usual = obstacles_find(setup, 0).denials;
 	for (size_t i = 0; i < found.denials.count; i++) {
-		if (!text_is_among(found.denials.items[i], usual.items, usual.count))
+		if (!text_is_among(found.denials.items[i], usual.items, usual.count) ||
+		    reports_relative_write(found.denials.items[i]))
 			return pool_format(setup->pool,
 			    "The drill might have blocked a write, because the command reported "
 			    "\"%s\". Keep the file in $TMPDIR, or use a relative path without "

@@ -157,10 +157,12 @@ struct isolation {
 	size_t n_links;
 	struct drill_names special;   /* The sockets and named pipes. */
 	struct drill_names mentioned; /* The paths with "../.." in the command or scripts. */
-	const char *home;             /* The directory in HOME if it is private, or NULL. */
-	struct drill_names writable;  /* The writable trees, with symbolic links resolved. */
-	time_t began;                 /* Files that are older than this aren't the command's. */
-	const char *sudo_home;        /* The home directory of the user who ran sudo, or NULL. */
+	/* The beginnings of the paths in directories such as /tmp that those texts mention. */
+	struct drill_names temporary_prefixes;
+	const char *home;            /* The directory in HOME if it is private, or NULL. */
+	struct drill_names writable; /* The writable trees, with symbolic links resolved. */
+	time_t began;                /* Files that are older than this aren't the command's. */
+	const char *sudo_home;       /* The home directory of the user who ran sudo, or NULL. */
 
 	/*
 	 * The paths that get no copy. The first 'n_named' are those of --use-original. The rest are
@@ -419,19 +421,24 @@ bool endpoints_include(const struct tcp_ports *ports, unsigned port);
 
 /*
  * Explains an operation that the sandbox might have blocked in a run, or returns NULL. 'before' is
- * the run's listing from watch_begin().
+ * the run's listing from messages_list_shared().
  */
 const char *obstacles_describe(
     const struct setup *setup, size_t number, const struct listing *before);
 
 /* messages.c */
 
+/*
+ * Lists the files that all runs share, and that the command might use as logs. The caller must free
+ * the listing's pool.
+ */
+void messages_list_shared(const struct setup *setup, struct listing *files);
 /* Receives one line, which it may modify. Returns false to end the search. */
 typedef bool message_fn(void *context, char *line);
 /*
  * Visits the lines of a trial's output, and the lines that look like system errors in the text that
- * the command added to its files. The paths of --use-original are searched only if 'before', a
- * listing from watch_begin(), isn't NULL.
+ * the command added to its files. The shared files are searched only if 'before', their listing
+ * from before the run, isn't NULL.
  */
 void messages_visit(const struct setup *setup, size_t number, const struct listing *before,
     message_fn *visit, void *context);
@@ -482,7 +489,7 @@ void watch_begin(const struct setup *setup, struct listing *listing);
  */
 MUST_CHECK int watch_check(
     const struct setup *setup, const struct listing *before, struct error *err);
-/* Returns a file's entry in a listing from watch_begin(), or NULL. */
+/* Returns a file's entry in a listing that is sorted by path, or NULL. */
 const struct listed_file *watch_find(const struct listing *listing, const char *path);
 /* Records the state of the isolation's neighbors. Call watch_end_neighbors() afterward. */
 void watch_begin_neighbors(const struct setup *setup);

@@ -250,11 +250,12 @@ static int claim_sandbox(
 int drill_run_process(const struct setup *setup, size_t number, const char *target,
     const char *guess, struct drill_run *run, struct error *err)
 {
-	struct listing before = {.count = 0};
+	struct listing before = {.count = 0}, logs;
 	char path[PATH_MAX];
 	sigset_t denial;
 	int rc = claim_sandbox(setup, number, &denial, err);
 
+	messages_list_shared(setup, &logs);
 	if (rc == 0)
 		watch_begin(setup, &before);
 	if (rc == 0)
@@ -264,7 +265,8 @@ int drill_run_process(const struct setup *setup, size_t number, const char *targ
 	/* Another version's records can't be trusted, so stop before any of them is read. */
 	if (rc == 0)
 		rc = run_check_versions(trial_path(setup, number, "", path), err);
-	run->obstacle = obstacles_describe(setup, number, &before);
+	run->obstacle = obstacles_describe(setup, number, &logs);
+	pool_done(&logs.pool);
 	pool_done(&before.pool);
 	/*
 	 * The sandbox sends us a signal when it blocks the tested command from using the user's own
