@@ -88,15 +88,14 @@ static int check_file_text(const struct place *place, const struct decoded *text
 	return place_refuse_member(place, sources[FROM_FILE], err,
 	    "the file must contain the key's raw bytes, but it appears to contain %s text. If the "
 	    "text encodes the key, convert the file with '%s'.%s%s If the text itself is the "
-	    "secret, "
-	    "run 'base64 -w0' on the file, and put the output in the 'material' field instead",
+	    "secret, run 'base64 -w0' on the file, and put the output in the 'material' field "
+	    "instead",
 	    is_hexadecimal ? "hexadecimal" : "base64", is_hexadecimal ? "xxd -r -p" : "base64 -di",
 	    text->copy.len > 0 ? " That command can't read UTF-16, so first save the file as UTF-8."
 			       : "",
 	    is_standard ? ""
 			: " Before you convert it, replace each '-' with '+' and each '_' with "
-			  "'/', and append '=' "
-			  "until the length is a multiple of 4.");
+			  "'/', and append '=' until the length is a multiple of 4.");
 }
 
 /* Rejects a file that appears to encode the key, because its raw bytes would be a different key. */
