@@ -1,5 +1,5 @@
 project('localhsm', 'c',
-  version: '0.13.2',
+  version: '0.14.0',
   license: 'Apache-2.0',
   meson_version: '>=0.61.0',
   default_options: [
