@@ -53,6 +53,8 @@ ALLOWED = {("base", "real-time", "clock_gettime"), ("sqlite-driver", "open", "cl
            # The drill starts processes, and limits their real time.
            *(("drill", "isolation_process", name) for name in ("_exit", "setenv", "sigaction", "sigprocmask")),
            *(("drill", "isolation_isolation", name) for name in ("_exit", "environ", "setenv")),
+           # The drill compares the real time with the times of the files that a trial wrote.
+           ("drill", "isolation_isolation", "time"),
            *(("drill", "run", name) for name in ("_exit", "clock_gettime", "sigaction")),
            ("drill", "service_keeper", "_exit"), ("drill", "service_request", "_exit"),
            # A service's supervisor learns its scenario from the environment.
@@ -61,6 +63,8 @@ ALLOWED = {("base", "real-time", "clock_gettime"), ("sqlite-driver", "open", "cl
            # run is the parent of the user's command, and passes signals on.
            *(("run", "child", name) for name in ("_exit", "sigaction", "sigprocmask", "pthread_sigmask")),
            ("run", "network", "_exit"),
+           # run looks for the files that AWS's clients would read from HOME.
+           ("run", "aws-files", "getenv"),
            # Its threads leave all signals to the program's own.
            ("server", "server", "pthread_sigmask")}
 

@@ -41,9 +41,9 @@ static void note_limits(struct verification *verification)
 	const struct migration_plan *plan = &verification->plan;
 
 	if (verification->is_rehearsal && !verification->is_on_twin)
-		verify_unchecked(
-		    verification, "No real cluster was checked, because this inventory comes from "
-				  "a rehearsal on a simulated cluster.");
+		verify_unchecked(verification,
+		    "No real cluster was checked, because this inventory comes from "
+		    "a rehearsal on a simulated cluster.");
 	if (!plan->is_complete)
 		verify_warn(verification, TOPIC_PLAN,
 		    "The plan was created from an incomplete inventory, so it may be missing keys "
