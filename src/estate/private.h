@@ -30,7 +30,6 @@
 struct error;
 struct snapshot_contents;
 struct partition;
-struct source;
 
 #define RETENTION_DAYS_MIN 7
 #define RETENTION_DAYS_MAX 379
@@ -171,9 +170,9 @@ MUST_CHECK int estate_end_log_gap(struct estate *estate, struct error *err);
 /* Reads a numeric setting, or its default value if it isn't stored. Fails if 'name' is unknown. */
 MUST_CHECK int estate_setting_number(
     struct estate *estate, const char *name, uint64_t *value, struct error *err);
-/* Reads a boolean setting. If the setting isn't stored, *value is set to 'otherwise'. */
+/* Reads a boolean setting. If the setting isn't stored, *value is set to false. */
 MUST_CHECK int estate_setting_flag(
-    struct estate *estate, const char *name, bool otherwise, bool *value, struct error *err);
+    struct estate *estate, const char *name, bool *value, struct error *err);
 
 /* lag.c */
 

@@ -109,14 +109,13 @@ int estate_set(struct estate *estate, const char *name, const char *value, struc
 	return estate_finish(estate, rc, err);
 }
 
-int estate_setting_flag(
-    struct estate *estate, const char *name, bool otherwise, bool *value, struct error *err)
+int estate_setting_flag(struct estate *estate, const char *name, bool *value, struct error *err)
 {
 	char *text = NULL;
 	int rc = store_setting_get(estate->store, name, &text, err);
 
 	if (rc == 0)
-		*value = text ? strcmp(text, "true") == 0 : otherwise;
+		*value = text && strcmp(text, "true") == 0;
 	free(text);
 	return rc;
 }
@@ -188,7 +187,7 @@ static int read_value(
 	if (strcmp(name, "caller") == 0)
 		return read_caller(estate, value, err);
 	if (strcmp(name, "journal") == 0) {
-		rc = estate ? estate_setting_flag(estate, journal_setting, false, &is_on, err) : 0;
+		rc = estate ? estate_setting_flag(estate, journal_setting, &is_on, err) : 0;
 		(void)snprintf(value, SETTING_VALUE_SIZE, "%s", is_on ? "on" : "off");
 		return rc;
 	}

@@ -33,8 +33,7 @@ int estate_backup_is_presumed(
 {
 	char name[PRESUMED_SIZE];
 
-	return estate_setting_flag(
-	    estate, presumed_setting(backup_id, name), false, is_presumed, err);
+	return estate_setting_flag(estate, presumed_setting(backup_id, name), is_presumed, err);
 }
 
 static int find_ready(

@@ -52,7 +52,7 @@ int estate_journal_start(struct estate *estate,
 
 	if (rc != 0)
 		return rc;
-	rc = estate_setting_flag(estate, journal_setting, false, &is_on, err);
+	rc = estate_setting_flag(estate, journal_setting, &is_on, err);
 	if (rc == 0 && !is_on)
 		rc = store_journal_clear(estate->store, err);
 	if (rc == 0 && !is_on)
@@ -87,7 +87,7 @@ void estate_journal_look(struct estate *estate)
 	struct error ignored = ERROR_INIT;
 	bool is_on = false;
 
-	if (estate_setting_flag(estate, journal_setting, false, &is_on, &ignored) == 0)
+	if (estate_setting_flag(estate, journal_setting, &is_on, &ignored) == 0)
 		cache_state(estate, is_on);
 }
 

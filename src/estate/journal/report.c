@@ -276,7 +276,7 @@ static int read_all(struct estate *estate, struct initial_state *initial_state,
 
 	report->began = initial_state->at;
 	if (rc == 0)
-		rc = estate_setting_flag(estate, journal_setting, false, &report->is_on, err);
+		rc = estate_setting_flag(estate, journal_setting, &report->is_on, err);
 	if (rc == 0)
 		rc = store_journal_list(estate->store, &rows, &count, err);
 	n_commands = count;

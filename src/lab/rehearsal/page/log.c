@@ -4,6 +4,7 @@
  */
 #include "lab/rehearsal/private.h"
 
+#include "base/text.h"
 #include "localhsm/audit.h"
 
 #include <ctype.h>
@@ -286,10 +287,8 @@ static bool has_luna_commands(const struct journal_report *report)
 	static const char *const programs[] = {"lunash", "ckdemo", "cmu", "cloudhsm"};
 
 	for (size_t i = 0; i < report->n_commands; i++) {
-		for (size_t j = 0; j < ARRAY_LENGTH(programs); j++) {
-			if (strcmp(report->commands[i].program, programs[j]) == 0)
-				return true;
-		}
+		if (text_is_among(report->commands[i].program, programs, ARRAY_LENGTH(programs)))
+			return true;
 	}
 	return false;
 }
