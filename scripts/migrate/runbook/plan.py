@@ -13,7 +13,6 @@ from .values import Json
 
 REPLAN = "Run the 'collect' script again, and then create a new plan with 'localhsm plan'."
 NOT_MIGRATED = ("rotate", "stays", "undecided")  # The methods that leave a key or a user on the source.
-# Commands are printed in this order. Once the "quorum" service has a quorum, changing the others requires approvals.
 QUORUM_SERVICES = ("user", "cluster", "quorum")
 # The settings that 'localhsm plan --leave-setting' can exclude, and their names in messages.
 SETTINGS = {"mtls": "mutual TLS", "mfa": "MFA", "quorum": "the quorum values for admin operations"}

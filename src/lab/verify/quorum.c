@@ -5,7 +5,7 @@
  */
 #include "lab/verify/private.h"
 
-#include <inttypes.h>
+#include "lab/inventory/quorum.h"
 
 /* The users who are eligible to approve operations for one quorum service or key. */
 struct approvers {
@@ -94,48 +94,55 @@ static void check_admins(struct verification *verification, enum quorum_service 
 }
 
 static void compare_value(
-    struct verification *verification, enum quorum_service service, uint64_t wanted)
+    struct verification *verification, const struct quorum_target *target, unsigned wanted)
 {
-	const struct verify_side *side = &verification->destination;
-	const uint64_t actual = side->cluster->quorum[service];
-	const char *name = quorum_service_name(service);
+	const unsigned actual = verification->destination.cluster->quorum[target->service];
+	const char *name = quorum_service_name(target->service);
 	struct pool *pool = &verification->pool;
 
-	if (actual < wanted)
+	if (actual < target->value)
 		verify_report_missing_setting(verification, TOPIC_QUORUM, PROTECTION_QUORUM,
-		    pool_format(pool,
-			"The quorum value of the '%s' service is %" PRIu64
-			" on the destination, but %" PRIu64 " on the source.",
-			name, actual, wanted),
+		    actual < wanted
+			? pool_format(pool,
+			      "The quorum value of the '%s' service is %u on the destination, but "
+			      "%u on the source.",
+			      name, actual, wanted)
+			: pool_format(pool,
+			      "The quorum value of the '%s' service is %u on the destination, "
+			      "which is too low to allow the source's value for 'user'.",
+			      name, actual),
 		    pool_format(pool,
 			"When enough admins have registered signing keys on the destination, raise "
 			"the value with 'quorum token-sign set-quorum-value --service %s --value "
-			"%" PRIu64 "'.",
-			name, wanted));
+			"%u'.",
+			name, target->value));
 	else if (actual > wanted)
 		verify_warn(verification, TOPIC_QUORUM,
 		    "The destination is stricter than the source: the quorum value of the '%s' "
-		    "service is %" PRIu64 " instead of %" PRIu64 ".",
+		    "service is %u instead of %u.",
 		    name, actual, wanted);
 }
 
 void verify_check_quorums(struct verification *verification)
 {
-	/* The 'quorum' service is last, because changes to the other values then need approvals. */
-	static const enum quorum_service services[] = {QUORUM_USER, QUORUM_CLUSTER, QUORUM_QUORUM};
 	const struct verify_side *from = &verification->source, *to = &verification->destination;
 	bool is_compared = verify_shows(to, SHOWN_QUORUM), has_quorum = false;
+	unsigned wanted[QUORUM_VALUES], current[QUORUM_VALUES];
+	struct quorum_target targets[QUORUM_VALUES];
 
-	for (size_t i = 0; i < ARRAY_LENGTH(services); i++) {
-		const enum quorum_service service = services[i];
-		const uint64_t wanted = verify_shows(from, SHOWN_QUORUM)
-					    ? from->cluster->quorum[service]
-					    : from->quorum[service];
+	for (enum quorum_service i = 0; i < QUORUM_VALUES; i++) {
+		wanted[i] = verify_shows(from, SHOWN_QUORUM) ? from->cluster->quorum[i]
+							     : (unsigned)from->quorum[i];
+		current[i] = verify_shows(to, SHOWN_QUORUM) ? to->cluster->quorum[i] : 0;
+	}
+	inventory_quorum_targets(wanted, current, targets);
+	for (size_t i = 0; i < QUORUM_VALUES; i++) {
+		const enum quorum_service service = targets[i].service;
 
-		has_quorum = has_quorum || wanted >= QUORUM_MIN;
-		is_compared = is_compared && wanted > 0;
-		if (wanted > 0 && verify_shows(to, SHOWN_QUORUM))
-			compare_value(verification, service, wanted);
+		has_quorum = has_quorum || wanted[service] >= QUORUM_MIN;
+		is_compared = is_compared && wanted[service] > 0;
+		if (wanted[service] > 0 && verify_shows(to, SHOWN_QUORUM))
+			compare_value(verification, &targets[i], wanted[service]);
 		if (verify_shows(to, SHOWN_QUORUM | SHOWN_USERS))
 			check_admins(verification, service);
 	}

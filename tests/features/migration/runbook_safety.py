@@ -3,6 +3,7 @@
 
 import concurrent.futures
 import hashlib
+import json
 import os
 import pathlib
 import random
@@ -375,6 +376,35 @@ class ProtectedTest(RunbookTest):
         self.assertRegex(output, "private keys that localhsm generated.*\n +admin")
         self.assertEqual([key["attributes"]["check-value"] for key in self.keys(other).values()],
                          [key["attributes"]["check-value"] for key in self.before.values()])
+
+    def test_the_quorum_commands_work_in_the_printed_order(self):
+        inventory = Inventory(random.Random(4), 1, "hsm2m.medium")
+        inventory.users += [lists.user("second", "admin"), lists.user("third", "admin")]
+        self.make_estate(inventory)
+        other, admins = self.add_cluster(), ("admin", "second", "third")
+        self.make_plan("--destination-cluster-id", other)
+        self.migrate()
+
+        def run_as_admin(cluster, command):
+            with lab.LiveSession(self.estate, "--cluster-id", cluster) as session:
+                session.must(f"login --username admin --role admin --password {PASSWORD}")
+                if session.must("quorum token-sign list-quorum-values")["quorum"] > 1:
+                    session.must("quorum token-sign generate --service quorum --token token")
+                    self.estate.lab_command("approve", "token", "--cluster-id", cluster)
+                    command += " --approval token"
+                session.must(command)
+
+        for cluster, service, value in (SOURCE, "user", 3), (other, "quorum", 2):
+            self.estate.lab_command("approve", "--cluster-id", cluster,
+                                    *(word for name in admins for word in ("--register", f"{name}:{PASSWORD}")))
+            run_as_admin(cluster, f"quorum token-sign set-quorum-value --service {service} --value {value}")
+        self.make_plan("--destination-cluster-id", other)
+        pattern = r"quorum token-sign set-quorum-value --service \w+ --value \d"
+        commands = re.findall(pattern, self.migrate(status=1).stdout)
+        self.assertEqual(re.findall(pattern, json.dumps(self.plan)), commands)
+        for command in commands:
+            run_as_admin(other, command)
+        self.verify(self.migrate())
 
     def test_no_rollback_is_offered_after_aws_has_reported_one(self):
         inventory = Inventory(random.Random(5), users=1)

@@ -4,7 +4,7 @@
  */
 #include "lab/plan/private.h"
 
-#include "localhsm/quorum.h"
+#include "lab/inventory/quorum.h"
 
 #define GROUPS_MAX 8
 
@@ -45,15 +45,26 @@ bool plan_restores_settings(const struct plan *plan)
 	return plan->kind != DESTINATION_KMS && !plan_carries_all_keys(plan);
 }
 
+static void find_targets(const struct planner *planner, struct quorum_target targets[QUORUM_VALUES])
+{
+	const unsigned *current = planner->destination.cluster.quorum;
+
+	inventory_quorum_targets(
+	    planner->plan->excludes[PROTECTION_QUORUM] ? current : planner->source.cluster.quorum,
+	    current, targets);
+}
+
 /* Returns the quorum value that a service must have on the destination after the cutover. */
 static unsigned final_quorum(const struct planner *planner, enum quorum_service service)
 {
-	const unsigned wanted = planner->plan->excludes[PROTECTION_QUORUM]
-				    ? 0
-				    : planner->source.cluster.quorum[service];
-	const unsigned current = planner->destination.cluster.quorum[service];
+	struct quorum_target targets[QUORUM_VALUES];
 
-	return wanted > current ? wanted : current;
+	find_targets(planner, targets);
+	for (size_t i = 0; i < QUORUM_VALUES; i++) {
+		if (targets[i].service == service)
+			return targets[i].value;
+	}
+	return 0;
 }
 
 static bool must_raise_quorum(const struct planner *planner, enum quorum_service service)
@@ -328,11 +339,7 @@ void plan_note_cutover_participants(struct planner *planner)
 
 void plan_note_registrations(struct planner *planner)
 {
-	/*
-	 * The 'quorum' service must come last. Once its quorum is enabled, changing any other
-	 * quorum value requires approvals.
-	 */
-	static const enum quorum_service services[] = {QUORUM_USER, QUORUM_CLUSTER, QUORUM_QUORUM};
+	struct quorum_target targets[QUORUM_VALUES];
 	struct approvers admins;
 
 	if (!plan_restores_settings(planner->plan))
@@ -340,6 +347,7 @@ void plan_note_registrations(struct planner *planner)
 	note_users(planner);
 	note_keys(planner);
 	admins = find_admins(planner);
-	for (size_t i = 0; i < ARRAY_LENGTH(services); i++)
-		note_service(planner, services[i], &admins);
+	find_targets(planner, targets);
+	for (size_t i = 0; i < QUORUM_VALUES; i++)
+		note_service(planner, targets[i].service, &admins);
 }
