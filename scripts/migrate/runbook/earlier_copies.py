@@ -32,9 +32,8 @@ def is_same(original: Key, other: Key) -> bool:
 
 
 def may_be_wrapped_copy(original: Key, copy: Key) -> bool:
-    was_never_wrapped = original.origin["local"] is True and original.origin["never-extractable"] is True
     return copy.origin["local"] is not True and (
-        is_same(original, copy) or may_be_same(original, copy) and not was_never_wrapped)
+        is_same(original, copy) or may_be_same(original, copy) and not original.was_never_wrapped)
 
 
 def listed_differences(original: Key, copy: Key) -> list[str]:

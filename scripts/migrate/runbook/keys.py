@@ -87,6 +87,10 @@ class Key:
         return self.has_public_key or self.has_check_value
 
     @property
+    def was_never_wrapped(self) -> bool:
+        return self.origin["local"] is True and self.origin["never-extractable"] is True
+
+    @property
     def highest_quorum(self) -> int:
         values = self.settings["manage-quorum"], self.settings["use-quorum"]
         return max(value if isinstance(value, int) else 0 for value in values)

@@ -16,7 +16,7 @@ from typing import Mapping
 from .aws import Aws, AwsError
 from .errors import Failure, Fatal
 from .keys import TAG, Key
-from .ledger import KMS, Ledger
+from .ledger import KMS, Ledger, key_fingerprint
 from .plan import Plan
 from .report import Report
 from .state import Progress, SavedKeys, digest
@@ -81,6 +81,10 @@ def statements_digest(policy: str) -> str:
     return digest(json.dumps(canonical(json.loads(policy).get("Statement"))))
 
 
+def quote_label(key: Key) -> str:
+    return urllib.parse.quote(key.label, safe=" ", errors="surrogateescape")
+
+
 def has_code(failure: Failure, *codes: str) -> bool:
     return isinstance(failure, AwsError) and failure.code in codes
 
@@ -112,9 +116,8 @@ class KmsKeys:
         token = self._progress.read(f"kms-request-{key.reference}") or secrets.token_hex(16)
         self._progress.save(f"kms-request-{key.reference}", token)
         cluster_id = self._plan.source.cluster_id
-        label = urllib.parse.quote(key.label, safe=" ", errors="surrogateescape")
         return ["--description",
-                f"CloudHSM key {key.reference} of {cluster_id} ({self._progress.source_identity}): {label}",
+                f"CloudHSM key {key.reference} of {cluster_id} ({self._progress.source_identity}): {quote_label(key)}",
                 "--tags", f"TagKey={CLUSTER_TAG},TagValue={cluster_id}",
                 f"TagKey={REFERENCE_TAG},TagValue={key.reference}", f"TagKey={TAG},TagValue={token}"]
 
@@ -179,11 +182,25 @@ class KmsKeys:
         is_from_source = match is not None and match["cluster"] == self._plan.source.cluster_id
         return self._original_of.get(kms_key.arn, match["reference"] if match and is_from_source else "")
 
-    def find_imported_references(self, finished: Mapping[str, str]) -> set[str]:
-        """Returns the references of the source's keys whose material is in KMS. Unlike find_earlier_keys, this method
-        saves nothing, so the preflight can call it. finished maps references to the ARNs of verified imports."""
+    def may_hold(self, kms_key: KmsKey, key: Key | None) -> bool:
+        """Returns false if a KMS key that names a secret key's reference appears to hold an earlier key that had it.
+
+        KMS shows no key check value, so this compares the recorded one, or else the label in the description.
+        """
+        if not key or key.key_class != "secret-key":
+            return True
+        recorded = self._ledger.recorded_fingerprint(key.reference, kms_key.arn)
+        if recorded and key.has_check_value:
+            return recorded == key_fingerprint(key, kms_key.spec)
+        is_described = DESCRIPTION.match(kms_key.description)
+        return not key.was_never_wrapped and (
+            not is_described or kms_key.description.partition("): ")[2] == quote_label(key))
+
+    def find_imports(self, finished: Mapping[str, str]) -> list[tuple[str, KmsKey]]:
+        """Returns the KMS keys that have material, each with its original's reference. Unlike find_earlier_keys, this
+        method saves nothing, so the preflight can call it. finished maps references to the ARNs of verified imports."""
         listed = {entry["KeyArn"].text() for entry in self._read("kms", "list-keys")["Keys"].array()}
-        originals = {}
+        usable = {}
         for arn in sorted(listed.difference(self._progress.lines(UNRELATED_KEYS)).union(finished.values())):
             try:
                 kms_key = self.describe(arn)
@@ -192,8 +209,9 @@ class KmsKeys:
                     raise
             else:
                 if kms_key.state != "PendingImport" and not kms_key.is_pending_deletion:
-                    originals[arn] = self.saved.original_of.get(arn) or self.original_of(kms_key)
-        return {*originals.values(), *(reference for reference, arn in finished.items() if arn in originals)}
+                    usable[arn] = kms_key
+        return [*((self.saved.original_of.get(arn) or self.original_of(each), each) for arn, each in usable.items()),
+                *((reference, usable[arn]) for reference, arn in finished.items() if arn in usable)]
 
     def find_earlier_keys(self) -> None:
         self._report.say(f"Searching Region {self._plan.destination.region} for KMS keys that earlier runs created.")

@@ -31,6 +31,11 @@ def key_item(reference: str) -> str:
     return f"key:{reference}"
 
 
+def key_fingerprint(key: Key, kms_spec: str) -> str:
+    """Keep this in sync with has_recorded_fingerprint() in src/lab/verify/kms.c."""
+    return digest(key.key_type, key.key_class, *map(str, key.material.values()), kms_spec)[:16]
+
+
 @dataclass(frozen=True)
 class Finished:
     """The fields apply only to keys."""
@@ -91,8 +96,12 @@ class Ledger:
         key = self._find_key(reference) if kind == "key" else None
         if not key or reference not in self._plan.keys:
             return UNKNOWN
-        return digest(key.key_type, key.key_class, *map(str, key.material.values()),
-                      self._plan.keys[reference].kms_spec)[:16]
+        return key_fingerprint(key, self._plan.keys[reference].kms_spec)
+
+    def recorded_fingerprint(self, reference: str, copy: str) -> str:
+        """Returns the fingerprint of the key that had this reference when the copy was verified, or an empty string."""
+        record = self._finished.get((self._destination_id(), key_item(reference)))
+        return record.fingerprint if record and record.new_reference == copy and record.fingerprint != UNKNOWN else ""
 
     def finished(self, item: str) -> Finished | None:
         """Returns the item's record, unless the item is unfinished or the operator wants it repaired."""

@@ -133,7 +133,13 @@ class Route(CopyingRoute):
     def find_earlier_copies(self, keys: Sequence[PlannedKey]) -> Collection[str]:
         unmovable = {planned.key.reference for planned in keys if planned.is_unmovable}
         finished = self.ledger.finished_copies(self.destination_id())
-        return unmovable & self._kms_keys.find_imported_references(finished) if unmovable else ()
+        imports = self._kms_keys.find_imports(finished) if unmovable else []
+        return {reference for reference, kms_key in imports
+                if reference in unmovable and self._may_hold(kms_key, reference)}
+
+    def _may_hold(self, kms_key: KmsKey, reference: str) -> bool:
+        return reference in self.source_check.replaced or self._kms_keys.may_hold(kms_key,
+                                                                                  self.source.find_key(reference))
 
     def check_permissions(self) -> None:
         check_read_permission(self.aws, self._region, ["kms", "list-keys", "--max-items", "1"], "kms:ListKeys",
@@ -424,8 +430,9 @@ class Route(CopyingRoute):
         """Checks the KMS keys that earlier plans created for keys that the current plan doesn't migrate."""
         imports: dict[str, list[KmsKey]] = {}
         for kms_key in kms_keys:
-            if not kms_key.is_pending_deletion:
-                imports.setdefault(self._kms_keys.original_of(kms_key), []).append(kms_key)
+            reference = self._kms_keys.original_of(kms_key)
+            if not kms_key.is_pending_deletion and self._may_hold(kms_key, reference):
+                imports.setdefault(reference, []).append(kms_key)
         for reference, copies in imports.items():
             planned = self.plan.keys.get(reference)
             if not planned or not planned.is_waived:

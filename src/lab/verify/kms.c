@@ -1,10 +1,14 @@
 /* Verifies a migration to AWS KMS by finding each planned key in kms-keys.json. */
 #include "lab/verify/private.h"
 
+#include "base/text.h"
 #include "base/time.h"
 #include "json/json.h"
 
 #include <string.h>
+
+/* The characters of a label that the runbook copies into a description unchanged. */
+#define UNESCAPED "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.-~ "
 
 static const char *skip_text(const char *text, const char *beginning)
 {
@@ -115,6 +119,59 @@ static unsigned rank(const struct planned_key *key, const struct kms_key *candid
 	       (strcmp(candidate->state, "Enabled") == 0);
 }
 
+/* Keep this in sync with key_fingerprint() in scripts/migrate/runbook/ledger.py. */
+static bool has_recorded_fingerprint(
+    struct verification *verification, const struct planned_key *key, const char *spec)
+{
+	const struct key_record *current = key->on_source;
+	struct bytes text = BYTES_INIT;
+	const char *digest;
+
+	bytes_append_format(&text, "%s\n%s\n%s\n%s\n%s\n",
+	    or_empty(key_value(current, ATTR_KEY_TYPE)), key_value(current, ATTR_CLASS),
+	    key_value(current, ATTR_CHECK_VALUE),
+	    or_empty(key_value(current, ATTR_KEY_LENGTH_BYTES)), spec);
+	digest = verify_sha256(verification, &text);
+	bytes_done(&text);
+	return starts_with(digest, key->recorded_fingerprint);
+}
+
+/* Returns true if a description that the runbook wrote ends with this label, percent-encoded. */
+static bool describes_label(struct pool *pool, const char *description, const char *label)
+{
+	const char *described = strstr(description, "): ");
+	struct bytes text = BYTES_INIT;
+
+	bytes_append_text(&text, "): ");
+	for (const unsigned char *at = (const unsigned char *)label; *at != '\0'; at++)
+		bytes_append_format(&text, strchr(UNESCAPED, *at) ? "%c" : "%%%02X", *at);
+	return strcmp(pool_take(pool, &text), or_empty(described)) == 0;
+}
+
+/*
+ * Returns false if a KMS key that names a secret key's reference appears to hold an earlier key
+ * that had it. KMS shows no key check value, so this compares the recorded one, or else the label
+ * in the description. Keep this rule in sync with may_hold() in
+ * scripts/migrate/runbook/kms_keys.py.
+ */
+static bool may_hold(struct verification *verification, const struct planned_key *key,
+    const struct kms_key *candidate)
+{
+	const struct key_record *current = key->on_source;
+
+	if (!current || !key_is_described(current) || current->class != KEY_CLASS_SECRET)
+		return true;
+	if (key->recorded_fingerprint && strcmp(key->recorded_arn, candidate->arn) == 0 &&
+	    key_evidence(current).digits)
+		return has_recorded_fingerprint(verification, key, candidate->spec);
+	if (key->is_required) /* The runbook compares such a key by importing it again. */
+		return true;
+	return !(current->is_generated && key_flag(current, ATTR_NEVER_EXTRACTABLE)) &&
+	       (candidate->facts.reference == 0 ||
+		   describes_label(&verification->pool, candidate->description,
+		       or_empty(key_value(current, ATTR_LABEL))));
+}
+
 /*
  * Returns true if the KMS key 'candidate' may be matched with 'key' from the migration plan. A key
  * that is excluded or can no longer be exported may still have a match, because an earlier
@@ -128,9 +185,11 @@ static bool may_match(const struct planned_key *key, const struct kms_key *candi
 	return key->is_required || (key->waiver == WAIVER_FINAL && !awaits_deletion(candidate));
 }
 
-static void keep_best_match(struct planned_key *key, struct kms_key *candidate)
+static void keep_best_match(
+    struct verification *verification, struct planned_key *key, struct kms_key *candidate)
 {
 	if (key && may_match(key, candidate) && key->private_key == 0 &&
+	    may_hold(verification, key, candidate) &&
 	    (!key->kms_key || rank(key, candidate) > rank(key, key->kms_key)))
 		key->kms_key = candidate;
 }
@@ -147,7 +206,7 @@ struct kms_key *verify_find_kms_key(const struct verification *verification, con
  * Finds an earlier import that no description names. Either the description was edited, or the key
  * is the public key of an imported key pair.
  */
-static void pair_recorded_import(const struct verification *verification, struct planned_key *key)
+static void pair_recorded_import(struct verification *verification, struct planned_key *key)
 {
 	struct kms_key *recorded = verify_find_kms_key(verification, key->recorded_arn);
 
@@ -155,7 +214,7 @@ static void pair_recorded_import(const struct verification *verification, struct
 		return;
 	if ((key_evidence(&recorded->facts).digits && key_evidence(&key->wanted).digits) ||
 	    (recorded->facts.reference == 0 && !is_public_key(key)))
-		keep_best_match(key, recorded);
+		keep_best_match(verification, key, recorded);
 }
 
 /*
@@ -171,7 +230,7 @@ void verify_pair_kms_keys(struct verification *verification)
 	if (count == 0)
 		return;
 	for (size_t i = 0; i < count; i++)
-		keep_best_match(
+		keep_best_match(verification,
 		    FIND_REFERENCE(plan->keys, plan->n_keys, all[i].facts.reference), &all[i]);
 	for (size_t i = 0; i < plan->n_keys; i++) {
 		struct planned_key *key = &plan->keys[i];
@@ -179,7 +238,7 @@ void verify_pair_kms_keys(struct verification *verification)
 		    verification, key->runbook_result ? key->runbook_result->new_reference : NULL);
 
 		if (recorded && recorded->facts.reference == 0 && !recorded->is_paired)
-			keep_best_match(key, recorded);
+			keep_best_match(verification, key, recorded);
 		if (!key->kms_key && key->waiver != WAIVER_NONE)
 			pair_recorded_import(verification, key);
 		if (key->kms_key)

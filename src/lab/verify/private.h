@@ -74,7 +74,8 @@ struct planned_key {
 	 * material couldn't be compared.
 	 */
 	bool is_copy_unconfirmed;
-	const char *recorded_arn; /* The key's KMS key according to the saved progress, or NULL. */
+	/* The key's KMS key according to the saved progress, and its original's digest, or NULL. */
+	const char *recorded_arn, *recorded_fingerprint;
 	enum waiver waiver;
 	bool lacks_attributes; /* True if the key's attributes were unknown when the plan was
 				  created. */

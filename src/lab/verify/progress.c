@@ -93,12 +93,14 @@ static void read_finished_item(
 		   verify_parse_reference(item + strlen("key:"), &reference)) {
 		struct planned_key *key = FIND_REFERENCE(plan->keys, plan->n_keys, reference);
 		struct kms_key *copy;
-		const char *arn;
+		const char *fingerprint = next_field(pool, &line);
+		const char *arn = next_field(pool, &line);
 
-		(void)next_field(pool, &line);
-		arn = next_field(pool, &line);
-		if (key)
+		if (key) {
 			key->recorded_arn = arn;
+			key->recorded_fingerprint =
+			    strcmp(fingerprint, "-") != 0 ? fingerprint : NULL;
+		}
 		/* A key pair has two records with the same ARN, and the private key's is first. */
 		copy = verify_find_kms_key(verification, arn);
 		if (copy && copy->original == 0)

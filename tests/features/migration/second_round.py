@@ -371,6 +371,31 @@ class EarlierCopiesTest(Case):
         self.make_plan("--to", "kms", "--filter", "attr.label=cards")
         self.assertCounts(0, "2 of 2 keys were migrated. 1 migrated key passed verification")
 
+    def test_a_kms_key_is_not_a_copy_of_a_later_key_with_the_same_reference(self):
+        self.make_plan("--to", "kms", *ONE_KEY)
+        self.migrate()
+        (arn,), = self.kms_keys().values()
+        record, = (self.book / "state").glob("finished-*")
+        recorded = record.read_text()
+        self.change(SOURCE, "trial")
+        self.change(SOURCE, "trial", "set-attribute --name label --value renamed")
+        self.make_plan("--to", "kms", "--leave-key", "cards")
+        passed = self.migrate()
+        self.assertIn("1 of 2 keys was migrated", self.verify(passed)["summary"])
+        # Only the records and the description show which key had the reference at the time of the import.
+        for fingerprint in "0" * 16, "-":
+            record.write_text(re.sub(r"(key:\w+) \w+", rf"\1 {fingerprint}", recorded))
+            self.assertEqual(advised_exclusion(self.migrate(status=1)), ["--leave-key", min(self.before)])
+            self.assertIn("0 of 2 keys were migrated", self.verify(passed, status=1)["summary"])
+        label = "cl\u00e9 (100%): a/b"
+        self.estate.ask("key", "set-attribute", "--filter", "attr.label=renamed", "--name", "label", "--value", label,
+                        as_user=login("user0"))
+        description = self.aws("kms", "describe-key", "--key-id", arn)["KeyMetadata"]["Description"]
+        self.estate.lab_command("kms", "update-key-description", "--key-id", arn, "--region", REGION, "--description",
+                                description.replace("trial", "cl%C3%A9 %28100%25%29%3A a%2Fb"))
+        self.make_plan("--to", "kms", "--leave-key", "cards")
+        self.assertCounts(0, "1 of 2 keys was migrated")
+
     def import_key_pair(self):
         """Imports the keys "private" and "public", but not "trial", and returns the ARN of the KMS key."""
         inventory = Inventory(random.Random(1), 1, "hsm2m.medium")

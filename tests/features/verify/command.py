@@ -158,7 +158,8 @@ class VerifyTest(LabTest):
     @staticmethod
     def kms_key(row):
         return {"KeyMetadata": {"Arn": f"arn:aws:kms:eu-west-1:111122223333:key/{row['key-reference']}",
-                                "Description": f"CloudHSM key {row['key-reference']} of {SOURCE} ({'0' * 32}): x",
+                                "Description": f"CloudHSM key {row['key-reference']} of {SOURCE} ({'0' * 32}): "
+                                               + row["label"],
                                 "KeyState": "Enabled", "KeySpec": row["key-spec"], "KeyUsage": row["key-usage"]},
                 **({"PublicKey": PUBLIC_KEY} if row["class"] == "private-key" else {})}
 
@@ -650,6 +651,15 @@ class VerifyTest(LabTest):
         self.migrate("cluster")
         self.source.data = {"quorum-values": {"user": 2, "quorum": 2, "cluster": 2}}
         self.assertEqual(re.findall(r"--service (\w+)", str(self.verify(1)["findings"])), ["user", "cluster", "quorum"])
+
+    def test_the_advice_never_leaves_the_user_value_above_a_quorum_for_the_quorum_service(self):
+        for wanted, actual, steps in (({"user": 3, "quorum": 3}, {"user": 2, "quorum": 2}, ["quorum 3", "user 3"]),
+                                      ({"user": 3}, {"quorum": 2}, ["quorum 3", "user 3"]),
+                                      ({"user": 2, "quorum": 2}, {"user": 3}, ["quorum 3"])):
+            self.migrate("cluster")
+            self.source.data, self.destination.data = {"quorum-values": wanted}, {"quorum-values": actual}
+            advice = re.findall(r"--service (\w+) --value (\d)", str(self.verify(1)["findings"]))
+            self.assertEqual([" ".join(step) for step in advice], steps)
 
     def test_destination_cluster_must_match_the_plan(self):
         for target, description, text in (
