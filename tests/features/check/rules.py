@@ -1470,7 +1470,7 @@ class Scenarios(Case):
                 "--private-attributes sign=true extractable=false")
         self.do("admin", trust("wrapping"), SET_QUORUM.format("user", 2), SET_QUORUM.format("quorum", 2))
         self.localhsm("clock advance --by 200d")
-        collect(self.estate, "admin", "alice", "bob")
+        collect(self.estate, "admin", "alice", "bob", "carol", "dave")
         for report in check(self.estate), check(self.estate, "--inventory", "lists"):
             self.assertEqual([each for each in report["findings"] if each["severity"] != "advice"], [])
             self.assertGreaterEqual(report["clusters"][0]["keys"], 4)
@@ -1617,7 +1617,9 @@ class Scenarios(Case):
         self.estate.shell("localhsm cloudhsmv2 describe-clusters >lists/clusters.json")
         self.estate.write("lists/log", self.estate.run(
             "key_mgmt_util", stdin=f"loginHSM -u CU -s alice -p {PASSWORD}\nlistUsers\nfindKey\nexit\n").stdout)
-        report = self.assertPartial(own, "extractable-key", "quorum-unmet", "no-quorum")
+        report = self.assertPartial(own, None, "quorum-unmet", "no-quorum")
+        self.assertIn("alice", [each["subject"] for each in self.of("missing-list", report=report)])
+        self.assertEqual(self.of("extractable-key", report=report), [])
         self.assertEqual(report["clusters"][0]["keys"], 1)
 
 

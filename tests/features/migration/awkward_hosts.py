@@ -107,8 +107,8 @@ class Case(RunbookTest):
         # 'localhsm run' overwrites PATH and AWS_CONFIG_FILE, so set them in the command that it runs.
         self.prefix = (f'env PATH="$PWD/host:{real + ":" if real else ""}$PATH" AWS_CONFIG_FILE="$PWD/aws-config"')
 
-    def run_script(self, command, **variables):
-        return self.estate.run("localhsm", "run", "--", "sh", "-c", f"exec {self.prefix} {command}",
+    def run_script(self, command, *run_options, **variables):
+        return self.estate.run("localhsm", "run", *run_options, "--", "sh", "-c", f"exec {self.prefix} {command}",
                                env={**self.variables, **variables}, timeout=3600)
 
     def run_runbook(self, *options, status=0, route=None):
@@ -142,7 +142,8 @@ class Case(RunbookTest):
         is_full_size = os.environ.get("LOCALHSM_TEST_FULL_SIZE")
         self.estate.write("admin", f"admin admin:{PASSWORD}\n")
         result = self.run_script(f"bash '{ROOT}/scripts/probe' " + (
-            f"--throw-away {self.other} --credentials admin" if is_full_size else f"--cluster-id {SOURCE}"))
+            f"--throw-away {self.other} --credentials admin" if is_full_size else f"--cluster-id {SOURCE}"),
+            "--fail-on", "never")  # The probe makes usage errors on purpose.
         self.assertEqual(result.status, 0, result.stderr)
         answers = {record["step"]: answer_of(record["out"] + record["err"])
                    for record in map(json.loads, result.stdout.splitlines()) if "step" in record}

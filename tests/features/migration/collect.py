@@ -383,6 +383,7 @@ class CollectTest(Case):
         self.assertGap(result, "alice: the 'key list' command failed: Incorrect authentication credentials", "new")
         self.assertIn("lock out user alice", result.stderr)
         self.assertEqual(self.estate.read("logins").split(), [b"alice"] + 3 * [b"bob"])
+        os.remove(re.search("and then remove the file (.*)", result.stderr)[1])
         self.assertGap(self.collect(f"--cluster-id {self.cluster} new"),
                        "alice: the login was skipped to avoid a lockout", "new")
         self.assertEqual([gap["cluster-id"] for gap in self.load("new/gaps.json")["collect-gaps"]], [other])
