@@ -176,7 +176,7 @@ class RunbookTest(LabTest):
             self.make_plan(*options, "--leave-key", *(row["key-reference"] for row in unmovable))
         return unmovable
 
-    def migrate(self, *options, status=0, credentials=None, env=None, wrapper="", adds_ca=True):
+    def migrate(self, *options, status=0, credentials=None, env=None, wrapper="", adds_ca=True, run_options=()):
         """Runs migrate.sh under 'localhsm run', and saves the commands that runbook-shim.sh logged in self.calls.
 
         If the plan creates an empty cluster, and the options name neither a CA nor a cluster, this method adds a CA.
@@ -188,7 +188,7 @@ class RunbookTest(LabTest):
         script = f'export RUNBOOK=$$ PATH="$PWD/shims:$PATH"; exec {wrapper} bash "$@"'
         # The outer shell converts a fatal signal into an ordinary exit status.
         result = self.estate.run(
-            "localhsm", "run", "--", "sh", "-c", f'sh -c \'{script}\' sh "$@"; exit $?', "sh",
+            "localhsm", "run", *run_options, "--", "sh", "-c", f'sh -c \'{script}\' sh "$@"; exit $?', "sh",
             str(self.book / "migrate.sh"), "--rehearsal", "--credentials", "/dev/stdin", *options,
             stdin=credentials or self.credentials, env={"CALLS": calls, **(env or {})}, timeout=3600)
         self.calls = self.estate.read("calls").decode(errors="replace").split("\n")

@@ -314,7 +314,7 @@ class ApprovalTest(RunbookTest):
 
     def test_approvals_work_if_the_client_rejects_the_command_that_tests_a_login(self):
         self.edit_module("client", '("key", "list", "--max-items", "1")', '("key", "list", "--starting-token", "bad")')
-        self.migrate("--approval-timeout", "0")
+        self.migrate("--approval-timeout", "0", run_options=("--fail-on", "never"))
 
     def test_a_printed_command_signs_only_its_request(self):
         with concurrent.futures.ThreadPoolExecutor() as pool:
