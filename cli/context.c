@@ -281,6 +281,11 @@ void context_hint(struct command_context *context, const char *text)
 	shell_show_hint(context->shell, text);
 }
 
+void context_set_subject(struct command_context *context, uint32_t subject)
+{
+	context->shell->diagnosis.subject = subject;
+}
+
 void context_report_mistake(struct command_context *context, const char *text)
 {
 	context->shell->diagnosis.is_mistake = true;

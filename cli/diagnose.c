@@ -16,6 +16,7 @@ void diagnose_begin(struct diagnosis_state *state)
 {
 	bytes_clear(&state->hints);
 	state->general_hint.text[0] = '\0';
+	state->subject = 0;
 	state->is_mistake = false;
 }
 
@@ -225,6 +226,10 @@ static void report_success(
 	const char *hints = bytes_text(&shell->diagnosis.hints);
 
 	diagnostic_report_success(diagnostic->request);
+	if (shell->diagnosis.subject != 0) {
+		diagnostic->request = shell->diagnosis.subject;
+		diagnostic_report_success(diagnostic->request);
+	}
 	/* The hints of localhsm's own commands suggest next steps, and explain no failure. */
 	if (hints[0] == '\0' || !shell_is_imitating(shell, path))
 		return;

@@ -24,6 +24,7 @@ struct diagnosis_state {
 	struct error_words general_hint;
 	/* The note about an unusual character in the current command or line, or an empty text. */
 	char note[256];
+	uint32_t subject;    /* Set by context_set_subject(), or 0. */
 	bool is_mistake;     /* Set by context_report_mistake(). */
 	bool is_outside_run; /* Saves the later commands of a session from looking for the file. */
 };

@@ -31,6 +31,7 @@ sources = files(
   'key/options.c',
   'key/replicate.c',
   'key/reply.c',
+  'key/search-note.c',
   'key/set-attribute.c',
   'key/share.c',
   'key/unwrap.c',

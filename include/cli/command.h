@@ -547,6 +547,11 @@ void context_warn(struct command_context *context, const char *text);
 void context_hint(struct command_context *context, const char *text);
 /* Like context_hint(), but 'localhsm run' shows the hint even if the script succeeds. */
 void context_report_mistake(struct command_context *context, const char *text);
+/*
+ * Identifies what the command's hints are about. 'localhsm run' omits them after a later command
+ * with the same subject has succeeded, or after diagnostic_report_success(subject).
+ */
+void context_set_subject(struct command_context *context, uint32_t subject);
 /* Returns true if a hint would reach the user, on a terminal or through 'localhsm run'. */
 bool context_wants_hints(const struct command_context *context);
 /*

@@ -7,6 +7,7 @@
 #include "commands/cloudhsm-cli/app.h"
 #include "commands/cloudhsm-cli/key/options.h"
 #include "commands/cloudhsm-cli/key/reply.h"
+#include "commands/cloudhsm-cli/key/search-note.h"
 #include "commands/cloudhsm-cli/options.h"
 #include "commands/common/roles.h"
 #include "localhsm/hsm-rules.h"
@@ -132,6 +133,8 @@ static int run(struct command_context *context, const struct args *args, struct 
 	attribute_list_done(&request.private_attributes);
 	if (rc != 0)
 		return rc;
+	search_note_withdraw(context, &public_key);
+	search_note_withdraw(context, &private_key);
 	key_pair_reply_fill(reply, &public_key, &private_key);
 	advise_key_quorum(context, &private_key);
 	key_view_done(&public_key);

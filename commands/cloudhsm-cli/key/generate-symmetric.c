@@ -6,6 +6,7 @@
 #include "commands/cloudhsm-cli/app.h"
 #include "commands/cloudhsm-cli/key/options.h"
 #include "commands/cloudhsm-cli/key/reply.h"
+#include "commands/cloudhsm-cli/key/search-note.h"
 #include "commands/cloudhsm-cli/options.h"
 #include "commands/common/roles.h"
 #include "localhsm/hsm-rules.h"
@@ -76,6 +77,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	attribute_list_done(&attributes);
 	if (rc != 0)
 		return rc;
+	search_note_withdraw(context, &key);
 	key_reply_fill(reply, &key, NULL);
 	advise_key_quorum(context, &key);
 	key_view_done(&key);

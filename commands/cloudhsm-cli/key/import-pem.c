@@ -7,6 +7,7 @@
 #include "commands/cloudhsm-cli/app.h"
 #include "commands/cloudhsm-cli/key/options.h"
 #include "commands/cloudhsm-cli/key/reply.h"
+#include "commands/cloudhsm-cli/key/search-note.h"
 #include "commands/cloudhsm-cli/options.h"
 #include "commands/common/roles.h"
 #include "localhsm/hsm-rules.h"
@@ -73,6 +74,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	attribute_list_done(&attributes);
 	if (rc != 0)
 		return rc;
+	search_note_withdraw(context, &key);
 	key_reply_fill(reply, &key, "Successfully imported key");
 	key_view_done(&key);
 	return 0;

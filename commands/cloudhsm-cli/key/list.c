@@ -7,6 +7,7 @@
 #include "commands/cloudhsm-cli/app.h"
 #include "commands/cloudhsm-cli/key/options.h"
 #include "commands/cloudhsm-cli/key/reply.h"
+#include "commands/cloudhsm-cli/key/search-note.h"
 #include "commands/cloudhsm-cli/options.h"
 #include "commands/common/roles.h"
 #include "localhsm/client.h"
@@ -120,6 +121,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 		    args_number(args, OPT_STARTING_TOKEN, 0),
 		    args_number(args, OPT_MAX_ITEMS, PAGE_DEFAULT), verbose ? show_verbose : show,
 		    reply, &page, err);
+	search_note_prepare(context, &filter);
 	if (rc == 0 && page.total == 0)
 		hint_at_cause(context, &filter);
 	key_filter_done(&filter);

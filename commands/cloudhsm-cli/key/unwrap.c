@@ -7,6 +7,7 @@
 #include "commands/cloudhsm-cli/app.h"
 #include "commands/cloudhsm-cli/key/mechanism.h"
 #include "commands/cloudhsm-cli/key/reply.h"
+#include "commands/cloudhsm-cli/key/search-note.h"
 #include "commands/cloudhsm-cli/options.h"
 #include "commands/common/roles.h"
 #include "localhsm/quorum.h"
@@ -233,6 +234,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	bytes_done(&wrapped.data);
 	if (rc != 0)
 		return rc;
+	search_note_withdraw(context, &key);
 	key_reply_fill(reply, &key, NULL);
 	advise_key_quorum(context, &key);
 	key_view_done(&key);

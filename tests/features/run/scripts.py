@@ -235,6 +235,11 @@ class ScriptsTest(LabTest):
         self.assertRegex(said, r"(?s)Error 1 of 2: 'key' failed.*successful call.*Error 2 of 2: 'key delete'")
         self.assertNotIn("Note", said)
 
+    def test_a_search_before_the_creation_of_its_key_is_not_blamed(self):
+        said = self.summary(f"{NEW_KEY} orders\ncloudhsm-cli key list --filter attr.label=Orders\n{NEW_KEY} Orders\n"
+                            "cloudhsm-cli key lsit")
+        self.assertNotIn("Note", said)
+
     def test_the_values_of_a_command_without_secrets_are_shown_but_not_stored(self):
         client = f"{os.path.realpath(sys.executable)} {self.estate.write('kms.py', KMS_CLIENT)}"
         mistakes = {

@@ -1,0 +1,36 @@
+#include "commands/cloudhsm-cli/key/search-note.h"
+
+#include "base/array.h"
+#include "base/diagnostic.h"
+#include "base/names.h"
+#include "cli/command.h"
+#include "commands/cloudhsm-cli/app.h"
+#include "localhsm/client.h"
+#include "localhsm/key.h"
+
+#include <string.h>
+
+static uint32_t hash_search(const struct command_context *context, const char *label)
+{
+	const struct app *app = context->app;
+	const char *const parts[] = {
+	    connection_cluster_id(app->connection), connection_username(app->connection), label};
+	uint32_t hash = 1;
+
+	for (size_t i = 0; i < ARRAY_LENGTH(parts); i++)
+		hash = hash * 31 + names_hash(parts[i], strlen(parts[i]));
+	return hash;
+}
+
+void search_note_prepare(struct command_context *context, const struct key_filter *filter)
+{
+	const struct key_condition *condition = filter->conditions;
+
+	if (filter->count == 1 && !condition->is_reference && condition->attribute == ATTR_LABEL)
+		context_set_subject(context, hash_search(context, condition->text));
+}
+
+void search_note_withdraw(const struct command_context *context, const struct key_view *key)
+{
+	diagnostic_report_success(hash_search(context, key->label));
+}
