@@ -1,6 +1,5 @@
 #include "commands/cloudhsm-cli/key/search-note.h"
 
-#include "base/array.h"
 #include "base/diagnostic.h"
 #include "base/names.h"
 #include "cli/command.h"
@@ -10,16 +9,13 @@
 
 #include <string.h>
 
+/* The cluster doesn't count, because a script that searches several has not picked a wrong one. */
 static uint32_t hash_search(const struct command_context *context, const char *label)
 {
 	const struct app *app = context->app;
-	const char *const parts[] = {
-	    connection_cluster_id(app->connection), connection_username(app->connection), label};
-	uint32_t hash = 1;
+	const char *username = connection_username(app->connection);
 
-	for (size_t i = 0; i < ARRAY_LENGTH(parts); i++)
-		hash = hash * 31 + names_hash(parts[i], strlen(parts[i]));
-	return hash;
+	return names_hash(username, strlen(username)) * 31 + names_hash(label, strlen(label));
 }
 
 void search_note_prepare(struct command_context *context, const struct key_filter *filter)

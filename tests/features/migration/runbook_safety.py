@@ -380,9 +380,10 @@ class ProtectedTest(RunbookTest):
     def test_the_quorum_commands_work_in_the_printed_order(self):
         inventory = Inventory(random.Random(4), 1, "hsm2m.medium")
         inventory.users += [lists.user("second", "admin"), lists.user("third", "admin")]
+        inventory.add("data")
         self.make_estate(inventory)
         other, admins = self.add_cluster(), ("admin", "second", "third")
-        self.make_plan("--destination-cluster-id", other)
+        self.make_plan("--destination-cluster-id", other, "--leave-key", "data")
         self.migrate()
 
         def run_as_admin(cluster, command):
@@ -400,7 +401,9 @@ class ProtectedTest(RunbookTest):
             run_as_admin(cluster, f"quorum token-sign set-quorum-value --service {service} --value {value}")
         self.make_plan("--destination-cluster-id", other)
         pattern = r"quorum token-sign set-quorum-value --service \w+ --value \d"
-        commands = re.findall(pattern, self.migrate(status=1).stdout)
+        output = self.migrate(status=1)
+        self.assertNotIn("Note about", output.stderr)  # The runbook's own empty searches explain nothing.
+        commands = re.findall(pattern, output.stdout)
         self.assertEqual(re.findall(pattern, json.dumps(self.plan)), commands)
         for command in commands:
             run_as_admin(other, command)
