@@ -978,8 +978,9 @@ class VerifyTest(LabTest):
             self.files = {"result-real.csv": text, "result-rehearsal.csv": "of another run"}
             self.verify(0)
             self.assertEqual((self.row(ODD_LABEL)["claim"]["proof"], self.data["findings"]), ("witness", []))
-        self.files = {"result-real.csv": "\0"}
-        self.assertIn("doesn't have the columns", self.verify(1)["findings"][0]["cause"])
+        for text, cause in ("\0", "not valid UTF-8 text"), ("a,b", "doesn't have the columns"):
+            self.files = {"result-real.csv": text}
+            self.assertIn(cause, self.verify(1)["findings"][0]["cause"])
         self.files = {}
         self.rows = [[old, self.rows[index - 1][1], "", "failed", ""] for index, (old, *_) in enumerate(self.rows)]
         self.assertFinding(1, "results", "verifying 2 keys")
