@@ -90,6 +90,7 @@ class Both:
         """Creates an active cluster, its clone, a tagged uninitialized cluster, and backups in two Regions."""
         estate, aws = self.estate, ("cloudhsmv2",)
         estate.lab_command("set", "password-cost", "fast")
+        estate.lab_command("set", "lag", "none")
         estate.up("one", "--hsms", "2")
         backup = estate.lab_command(*aws, "describe-backups").answer["Backups"][0]["BackupId"]
         estate.lab_command("up", "--source-backup-id", backup, "--hsms", "1")

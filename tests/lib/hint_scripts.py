@@ -303,7 +303,8 @@ SCRIPTS = {
         "localhsm up --hsms 1 --region eu-west-1 --admin-password $P --crypto-user alice:$P\n"
         "configure-cli --enable-key-availability-check; id=$(jq -r '.clusters[0].cluster.cluster_id' $CONFIG)", AES,
         f"""grep -q "create-hsm --cluster-id $id --availability-zone <ZONE> --region eu-west-1'" refusal.out
-        localhsm cloudhsmv2 create-hsm --cluster-id $id --availability-zone eu-west-1a --region eu-west-1; {AES}
+        localhsm cloudhsmv2 create-hsm --cluster-id $id --availability-zone eu-west-1a --region eu-west-1
+        while localhsm cloudhsmv2 describe-clusters --region eu-west-1 | grep CREATE_IN_PROGRESS; do :; done; {AES}
         configure-cli --disable-key-availability-check"""),
     "KEY_AVAILABILITY with an HSM away": Script(
         "hsm2m", "lose-hsm $source", AES,
@@ -568,12 +569,17 @@ ADVISED = [
     ("connect-hints.c", "may differ from the password on", "CREDENTIALS of a user with two passwords"),
     ("connect-hints.c", "also lists clusters", "MANY_CLUSTERS of which one is gone"),
     ("connect-hints.c", "--hsm-ca-cert", ("terminal/next_steps.py", "test_the_certificate_of_the_ca")),
+    ("cluster.c", "after it has been created", ("features/strict/leniencies.py", "after_its_creation_or_by_down")),
     ("coverage.c", "to see the cause and the repair", "KEY_NOT_SYNCHRONIZED on an HSM that lacks the owner"),
+    ("create.c", "To simulate an existing one", ("features/strict/leniencies.py", "test_up_and_twin_work")),
     ("error.c", "uses logical replication", ("postgres/surroundings.py", "test_a_publication_that_is_newer")),
     ("host.c", "prints the whole command", "CONFIG_HOSTNAME in the file of a library"),
     ("host.c", "to configure all clusters", "CONFIG_HOSTNAME without a cluster"),
+    ("leniency.c", "To turn off strict mode", ("features/strict/leniencies.py", "sees_a_change_of_strict_mode")),
     ("names.c", "Specify the cluster's ID", ("features/up/names.py", "reject_a_name_and_give_the_id")),
     ("public.c", "the handle of a public key", "KEY_NOT_SINGLE in exportPubKey"),
+    ("quorum.c", "First raise that value", ("features/strict/leniencies.py", "in_the_order_that_the_hints_give")),
+    ("quorum.c", "First lower that value", ("features/strict/leniencies.py", "in_the_order_that_the_hints_give")),
     ("quota.c", "To find unfinished", "LAB at a quota"),
     ("refused.c", "another user's estate", ("robust/set_access.py", "test_a_parent_directory_that_shuts")),
     ("replicate.c", "to see the differences", "USER_REPLICATE_FAILED for another user"),
@@ -585,5 +591,6 @@ ADVISED = [
     ("select.c", "Add an HSM with", "KEY_AVAILABILITY in another region"),
     ("select.c", "To work with one HSM", "KEY_AVAILABILITY with an HSM away"),
     ("select.c", "cannot be reached", "KEY_AVAILABILITY with an HSM away"),
+    ("service.c", "To turn off these delays", ("aws/waits.py", "test_turning_the_lag_off_finishes")),
     ("sync.c", "logged in to the destination", "USER_REQUIRED on the destination of syncKey"),
 ]

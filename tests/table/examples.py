@@ -71,7 +71,7 @@ ONE_GAP = r"\AWarning: The twin is incomplete .* has 1 problem\..*\nWarning: key
 PLANNED_GAP = r"\AWarning: .* the inventory is missing data\..*\nWarning: key 0x0000000000040007: .*\n\Z"
 # tests/postgres/commands.py runs these.
 NEEDS_DATABASE = re.compile(r"(share|join|leave) ")
-WARNINGS = {"twin": ONE_GAP, "serve": r"\AWarning: Older clients ignore AWS_ENDPOINT_URL.*\n\Z",
+WARNINGS = {"twin": ONE_GAP, "serve": r"\AWarning: The AWS SDKs for Java 1.*\n\Z",
             "set access": r"\A(Warning: The mode of a parent directory .*\n  (sudo )?chmod .*\n)?\Z",
             "env": r"\AWarning: No variable is set for .*\n  localhsm .*\n\Z",
             "audit-log": r"\A(Warning: No event matches\. If the key .*\n  localhsm .*\n)?\Z"}

@@ -36,13 +36,14 @@ class SupervisionTest(ServiceCase):
         self.assertEqual(["stuck", "same"], [trial["verdict"] for trial in trials.values()])
         self.assertRegex(self.report["summary"], f"^Drill passed with a warning.*{LOGIN_GUESS}")
 
-    def test_operation_that_the_drill_blocks_in_a_later_scenario_is_a_warning(self):
+    def test_operation_that_the_drill_blocks_in_a_later_scenario_prevents_a_pass(self):
         os.makedirs(self.shared_file("service/state"))
         os.symlink(self.shared_file("service/state"), self.estate.path("outside"))
         for machine in one_of(self, WITH_MOUNTS):
             result = self.run_service("links-after-error", "--only", "load,throttle", prefix=machine)
-            self.assertRegex(result.data["summary"], "^Drill passed with a warning")
-            for text in result.stderr, result.data["limits"][0]["reason"]:
+            self.assertEqual(result.status, 1)
+            self.assertRegex(result.data["summary"], "^Drill failed: the service was not fully tested")
+            for text in result.data["summary"], result.data["limits"][0]["reason"]:
                 self.assertRegex(text, "trial 'throttle' .* hard link failed")
 
     def test_fail_fast_still_tries_both_login_behaviors(self):

@@ -25,8 +25,8 @@ FORMS = {
     "blanks and empty lines": lambda text: ("\n \t\n" + text.replace("\n", "  \n") + "\n\n \n").encode(),
 }
 
-# The AWS CLI reads files as UTF-8, so it doesn't accept the UTF-16 variants.
-AWS_FORMS = {form: save for form, save in FORMS.items() if "UTF-16" not in form}
+# The AWS CLI reads files as UTF-8, and keeps a byte order mark.
+AWS_FORMS = {form: save for form, save in FORMS.items() if "with a mark" not in form}
 
 
 def text_of(document):
