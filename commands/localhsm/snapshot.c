@@ -232,7 +232,7 @@ const struct command command_snapshot_load = {
 	"have as much time left as when it was saved.",
     .details =
 	"After loading, the clock shows today's date, plus any offset from 'localhsm clock', and "
-	"time passes normally. Stored dates don't change, so a KMS key's DeletionDate or ValidTo "
+	"time passes normally. Stored dates don't change, so a KMS key's DeletionDate, NextRotationDate, or ValidTo "
 	"can lie in the past. Certificates expire by the calendar, and the API log drops records "
 	"after 90 days. To age the loaded estate, use 'localhsm clock advance'.\n\n"
 	"The snapshot's signing keys are added to the estate's user-keys directory. Existing key "

@@ -40,7 +40,9 @@ static const struct advice replacements[] = {
     {ERR_USER_REQUIRED, LOG_IN, PKCS11_LOG_IN, JCE_LOG_IN},
     {ERR_CRYPTO_USER_REQUIRED, LOG_IN, PKCS11_LOG_IN, JCE_LOG_IN},
     {ERR_CONFIG_HOSTNAME,
-	.jce = "Pass a CloudHsmProviderConfig, or run 'localhsm doctor', which prints the command "
+	.jce = "To give a test its own temporary cluster, start Java with "
+	       "-Dlocalhsm.jce.estate=memory. To use your own cluster, pass a "
+	       "CloudHsmProviderConfig, or run 'localhsm doctor', which prints the command "
 	       "that configures the provider."},
     {ERR_MANY_CLUSTERS,
 	.jce = "Run {configure} --cluster-id <CLUSTER ID>, or pass a CloudHsmProviderConfig."},

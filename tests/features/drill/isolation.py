@@ -1069,10 +1069,11 @@ class ClientTest(IsolationCase):
         self.passes(["env"], "carol")
 
     def test_library_config_fallback_and_config_filename_work_in_a_trial(self):
+        self.passes(["env"], f"carol; env {THROUGH_LIBRARY}")
+        # Without the member that 'up' adds, the library needs a configuration of its own.
         config = self.estate.config()
         pathlib.Path(self.estate.config_path()).write_text(json.dumps({name: config[name]
                                                                        for name in ("clusters", "logging")}))
-        self.passes(["env"], f"carol; env {THROUGH_LIBRARY}")
         self.env["CLOUDHSM_CONFIG_FILENAME"] = shutil.copy(self.estate.config_path(), self.user)
         for machine in one_of(self, WITHOUT_MOUNTS):
             self.passes(machine, f'[ -f "$CLOUDHSM_CONFIG_FILENAME" ]; carol; env {THROUGH_LIBRARY}')

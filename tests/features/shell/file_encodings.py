@@ -134,7 +134,7 @@ class EncodingTest(LabTest):
 
     def test_utf16_is_rejected_as_in_the_aws_cli(self):
         self.estate = self.lab.estate("hsm2m")
-        for form in sorted(set(FORMS) - set(AWS_FORMS)):
+        for form in (form for form in FORMS if "UTF-16" in form):
             with self.subTest(form=form):
                 self.estate.write("input.json", FORMS[form](text_of({"MaxResults": 5})))
                 result = self.estate.shell("localhsm cloudhsmv2 describe-clusters --cli-input-json file://input.json",
