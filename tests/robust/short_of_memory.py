@@ -53,6 +53,20 @@ class ShortOfMemoryTest(LabTest):
         self.check_command("cloudhsm-cli", "user", "list")
         self.check_command("cloudhsm-cli", "key", "list", "--verbose")
 
+    def test_allocation_failure_is_not_blamed_on_the_write_ahead_log(self):
+        self.estate = self.lab.estate("keys")
+        self.estate.lab_command("status")
+        database = os.path.join(self.estate.home, "estate.db")
+        self.assertGreater(os.path.getsize(database + "-wal"), 0)
+        # If the database is newer than its log, every command begins with an integrity check. That check reads about
+        # 100 pages in a row, with one allocation for each page.
+        os.utime(database)
+        self.run_short(0, "localhsm", "status")
+        for at in range(1, int(self.estate.read("count")), 60):
+            os.utime(database)
+            done = self.run_short(at, "localhsm", "status")
+            self.assertNotIn("write-ahead log", done.stdout + done.stderr, at)
+
     def test_an_inventory_is_read_completely_or_not_at_all(self):
         self.estate = self.lab.estate("none")
         users = [lists.user("admin", "admin"), lists.user("alice", "crypto-user")]

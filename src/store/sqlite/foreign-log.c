@@ -6,6 +6,7 @@
  */
 #include "store/sqlite/private.h"
 
+#include <errno.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
@@ -19,13 +20,17 @@ static enum integrity check_integrity(sqlite3 *sqlite)
 	int result = sqlite3_prepare_v2(sqlite, "PRAGMA integrity_check(1)", -1, &check, NULL);
 	enum integrity found = UNKNOWN;
 
+	errno = 0;
 	if (result == SQLITE_OK)
 		result = sqlite3_step(check);
 	if (result == SQLITE_ROW) {
 		const char *first_fault = (const char *)sqlite3_column_text(check, 0);
 
-		if (first_fault)
-			found = strcmp(first_fault, "ok") == 0 ? INTACT : DAMAGED;
+		/* If there is no memory to read a page, SQLite reports that as a fault too. */
+		if (first_fault && strcmp(first_fault, "ok") == 0)
+			found = INTACT;
+		else if (first_fault && errno != ENOMEM)
+			found = DAMAGED;
 	} else if ((result & 0xff) == SQLITE_CORRUPT) {
 		found = DAMAGED;
 	}

@@ -3,6 +3,7 @@
 #include "store/db-file.h"
 #include "store/sqlite/private.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -148,11 +149,17 @@ int db_check(struct db *handle, struct error *err)
 {
 	struct sqlite_db *db = sqlite_of(handle);
 	char word[128];
-	/* The pragma returns "ok", or a description of the first problem that it finds. */
-	int rc = sqlite_word(db, "PRAGMA quick_check(1)", word, sizeof(word), err);
+	int rc;
 
+	/*
+	 * The pragma returns "ok", or a description of the first problem that it finds. That
+	 * problem can also be a lack of memory to read a page.
+	 */
+	errno = 0;
+	rc = sqlite_word(db, "PRAGMA quick_check(1)", word, sizeof(word), err);
 	if (!rc && strcmp(word, "ok") != 0)
-		rc = error_raise(err, ERR_ESTATE_DAMAGED, db->path, word);
+		rc = errno == ENOMEM ? error_raise(err, ERR_MEMORY)
+				     : error_raise(err, ERR_ESTATE_DAMAGED, db->path, word);
 	if (!rc)
 		rc = check_indexes(db, err);
 	if (!rc)
