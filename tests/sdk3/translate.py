@@ -94,7 +94,13 @@ class TranslateTest(lab.LabTest):
                     numbers = re.findall(r"INTEGER +:(\w+)", parsed)
                     self.estate.write("s", b"".join(int(each, 16).to_bytes(32, "big") for each in numbers))
                 self.new(verify)
-                self.estate.write("s", base64.b64decode(self.new(sign, status=1)["signature"]))
+                raw = base64.b64decode(self.new(sign, status=1)["signature"])
+                self.estate.write("s", raw)
+                if number >= 15:
+                    # Convert the signature as 'crypto sign ecdsa --help' describes.
+                    self.estate.write("rs.cnf", "asn1=SEQUENCE:rs\n[rs]\n"
+                                                f"r=INTEGER:0x{raw[:32].hex()}\ns=INTEGER:0x{raw[32:].hex()}\n")
+                    self.estate.shell("openssl asn1parse -genconf rs.cnf -noout -out s")
                 self.old(verify)
 
     def test_filters(self):

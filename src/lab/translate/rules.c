@@ -46,7 +46,8 @@ static const char signature[] = "cloudhsm-cli prints the signature as base64 in 
 				"instead of writing it to a file";
 static const char ecdsa_output[] =
     "cloudhsm-cli prints the signature as base64 in its JSON output instead of writing it to a "
-    "file. The signature's format is raw r and s values, whereas key_mgmt_util writes DER";
+    "file. The signature's format is raw r and s values, whereas key_mgmt_util uses DER. To "
+    "convert a signature to DER, see 'crypto sign ecdsa --help'";
 static const char ecdsa_input[] =
     "cloudhsm-cli expects an ECDSA signature as raw r and s values, whereas key_mgmt_util uses "
     "DER. To convert a DER signature, see 'crypto verify ecdsa --help'";
