@@ -230,6 +230,8 @@ class KmuTest(lab.LabTest):
         secret, = self.make("genSymKey -t 16 -s 3583 -l long")
         source = self.estate.clusters["source"]
         self.estate.lab_command("clock", "advance", "--by", "7d")
+        # AWS rolls back the migration unless a client, other than Client SDK 3, has connected in the last 7 days.
+        self.cli("user list")
         self.estate.lab_command("cloudhsmv2", "modify-cluster", "--cluster-id", source, "--hsm-type", "hsm2m.medium")
         self.refuses("findKey", "does not support hsm2m.medium")
         self.assertEqual(self.attributes(private)["key-type"], "dsa")

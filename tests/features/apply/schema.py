@@ -394,7 +394,7 @@ class DeclaredTest(LabTest):
         estate = self.lab.estate("none")
         for text, part in (("", "the input is empty"), ("[]", "must be an object"), ("{", "is never closed"),
                            ("{} {}", "line 1"), ('{"clusters": [], "clusters": []}', "is already defined"),
-                           ("[" * 100 + "]" * 100, "line 1"), (b'{"clusters": []}\0', "control character (0x00)"),
+                           ("[" * 100 + "]" * 100, "line 1"), (b'{"clusters": []}\0', "there is a NUL byte here"),
                            (b'{"\xff": 1}', "line 1"), (" " * (1024 * 1024 + 1), "too large")):
             with self.subTest(text=text[:20]):
                 self.assertIn(part, self.refused(estate, text))

@@ -450,6 +450,8 @@ class WalkTest(LabTest):
     def test_old_admin_password_changes_nothing_and_locks_nobody_out(self):
         world = self.start()
         self.cause("rotate_admin_password blue", "delete_hsm blue", "delete_all_hsms green")
+        # Let the deletions finish, so that any later change to the clusters is caused by 'apply'.
+        self.estate.lab_command("clock", "advance", "--by", "1m")
         before = world.clusters()
         for _ in range(7):
             self.assertRefused(world.apply(), re.compile("admin-password"))

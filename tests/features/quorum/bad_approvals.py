@@ -16,6 +16,7 @@ from signing import (ADMIN_ROLE, BAD_PROOF, BAD_SIGNATURE, NEEDS_QUORUM, NO_SIGN
                      USER_ROLE, WRONG, Member, SharedLab, approve, entry, members, ring_of, too_few)
 
 CREATE = ("user", "create", "--username", "eve", "--role", "crypto-user", "--password", PASSWORD)
+CREATE_ANOTHER = tuple(word.replace("eve", "frank") for word in CREATE)
 SIGN = ("crypto", "sign", "rsa-pkcs", "--hash-function", "sha256", "--data-path", "message",
         "--key-filter", "attr.label=private")
 SHARE = ("key", "share", "--filter", "attr.label=private", "--username", "dora", "--role", "crypto-user")
@@ -398,20 +399,39 @@ class LostHsmTest(Approvals):
         return {user["username"]: user["cluster-coverage"]
                 for user in self.estate.ask("user", "list")["users"]}.get(name)
 
+    def state_without(self, hsm):
+        """Returns the state that a client sees if it can reach only the other HSM."""
+        self.lose(hsm)
+        state = {"users": self.estate.ask("user", "list"),
+                 "values": self.estate.ask("quorum", "token-sign", "list-quorum-values")}
+        self.mend()
+        return state
+
+    def create_on_one_hsm(self, admin, path):
+        """Asserts that only one HSM accepts the approval, and only once. Returns that HSM's ID."""
+        first, second = signing.hsm_ids(self.estate)
+        before = self.state_without(first)
+        self.assertEqual(admin.answer(*CREATE, "--approval", path), {"error_code": 1, "data": BAD_SIGNATURE})
+        self.assertEqual(self.coverage("eve"), "inconsistent")
+        self.refuse(admin, (*CREATE_ANOTHER, "--approval", path), BAD_SIGNATURE, self.state())
+        changed, = (hsm for hsm in (first, second) if self.state_without(hsm) == before)
+        return changed
+
     def test_a_token_of_one_hsm_is_none_of_another(self):
-        """In the file of a cluster that lacked an HSM there is no word of it."""
+        """An HSM that was unreachable has no record in the token file, so it rejects the change."""
         for hsm in signing.hsm_ids(self.estate):
             with self.subTest(hsm=hsm):
                 self.setUp()
-                before = self.state()
                 admin = self.member("admin")
                 self.lose(hsm)
                 path = admin.token("user", "user.token")
                 approve(path, self.entry(path, "second"), self.entry(path, "third"))
                 self.mend()
-                answer = admin.answer(*CREATE, "--approval", path)
-                self.assertEqual(answer, {"error_code": 1, "data": BAD_SIGNATURE})
-                self.assertEqual(self.state(), before)
+                self.assertNotEqual(self.create_on_one_hsm(admin, path), hsm)
+                path = admin.token("user", "again.token")
+                approve(path, self.entry(path, "second"), self.entry(path, "third"))
+                admin.answer(*CREATE, "--approval", path)
+                self.assertEqual(self.coverage("eve"), "full")
 
     def test_what_one_hsm_has_used_up_is_used_up(self):
         for hsm in signing.hsm_ids(self.estate):
@@ -424,26 +444,37 @@ class LostHsmTest(Approvals):
                 admin.data(*CREATE, "--approval", path)
                 self.mend()
                 self.assertEqual(self.coverage("eve"), "inconsistent")
-                other = [word.replace("eve", "frank") for word in CREATE]
-                answer = admin.answer(*other, "--approval", path)
+                answer = admin.answer(*CREATE_ANOTHER, "--approval", path)
                 self.assertEqual(answer, {"error_code": 1, "data": BAD_SIGNATURE})
                 self.assertIsNone(self.coverage("frank"))
 
+    def spoil(self, path, change):
+        """Writes a correctly signed copy of the token file with changed records, and returns the copy's name."""
+        entries, token = self.resigned(path, change, "second", "third")
+        signing.write_json(self.estate.path("spoilt.token"), {**token, "signatures": entries})
+        return "spoilt.token"
+
     def test_records_of_one_hsm_do_not_stand_for_the_other(self):
         """Two may sign what they like: each HSM wants to find its own record in it."""
+        changed = []
+        for change in (lambda records: records[:RECORD], lambda records: records[RECORD:],
+                       lambda records: records[:RECORD] * 2):
+            self.setUp()
+            admin = self.member("admin")
+            changed.append(self.create_on_one_hsm(admin, self.spoil(admin.token("user", "user.token"), change)))
+        first, second, twice_the_first = changed
+        self.assertNotEqual(first, second)
+        self.assertEqual(first, twice_the_first)
+
+    def test_records_of_no_hsm_change_nothing(self):
         admin, before = self.member("admin"), self.state()
         path = admin.token("user", "user.token")
-        for name, change in (("the first", lambda records: records[:RECORD]),
-                             ("the second", lambda records: records[RECORD:]),
-                             ("twice the first", lambda records: records[:RECORD] * 2),
-                             ("none", lambda records: bytes(2 * RECORD)),
-                             ("another name", lambda records: records.replace(b"admin\0", b"third\0"))):
+        mismatch = invalid_file("spoilt.token", "'service' or 'key_reference' doesn't match 'approval_data'")
+        for name, change, text in (
+                ("none", lambda records: bytes(2 * RECORD), mismatch),
+                ("another name", lambda records: records.replace(b"admin\0", b"third\0"), BAD_SIGNATURE)):
             with self.subTest(case=name):
-                entries, token = self.resigned(path, change, "second", "third")
-                signing.write_json(self.estate.path("spoilt.token"), {**token, "signatures": entries})
-                text = BAD_SIGNATURE if name != "none" else invalid_file(
-                    "spoilt.token", "'service' or 'key_reference' doesn't match 'approval_data'")
-                self.refuse(admin, (*CREATE, "--approval", "spoilt.token"), text, before)
+                self.refuse(admin, (*CREATE, "--approval", self.spoil(path, change)), text, before)
 
 
 class EditedTest(Approvals):
