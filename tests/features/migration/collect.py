@@ -559,7 +559,7 @@ class MfaTest(Case):
         estate.shell("mkdir keys && cp alice.key keys/alice.pem")
 
     def setUp(self):
-        self.estate.shell("rm -rf bin lists logins")
+        self.estate.shell("rm -rf bin lists logins state")
 
     @lab.exhaustive
     def test_login_with_mfa_does_not_leak_the_password(self):
@@ -584,6 +584,8 @@ class MfaTest(Case):
                            ("--signing-keys wrong",
                             "alice: the 'key list' command failed: Incorrect authentication credentials")):
             self.assertGap(self.collect(f"{words} lists", self.ALICE + BOB), gap)
+        self.assertGap(self.collect("--signing-keys keys lists", self.ALICE + BOB), "an earlier login was rejected")
+        self.estate.shell("rm state/localhsm-collect/rejected-*-alice")
         self.wrap("sleep", "exit 0")
         for script, gap in ((f"exec {shutil.which('sleep')} 600", "did not write an MFA token file"),
                             ("exit 1", "alice: the 'key list' command failed")):
