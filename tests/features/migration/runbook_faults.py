@@ -13,6 +13,8 @@ from lab import PASSWORD
 from runbook_case import SOURCE, Inventory, RunbookTest, login
 
 CLEAR = "localhsm fault clear >&2"
+# In a session without quoting, the runbook's test of quoting is a usage error.
+WITHOUT_QUOTING = {"env": {"PIPE": "literally"}, "run_options": ("--fail-on", "never")}
 
 
 class Estate(RunbookTest):
@@ -165,7 +167,7 @@ class SessionTest(Estate):
 
     @lab.exhaustive
     def test_label_with_spaces_bypasses_a_session_without_quoting(self):
-        self.migrate(env={"PIPE": "literally"})
+        self.migrate(**WITHOUT_QUOTING)
         self.assertMigrated()
         self.assertEqual(self.single_commands(), ["unwrap"])
         self.setUp()
@@ -191,7 +193,7 @@ class SessionTest(Estate):
         self.estate.ask("user", "change-password", "--username", "user0", "--role", "crypto-user", "--password",
                         "two words", "--cluster-id", SOURCE, as_user=login("admin"))
         self.estate.write("there", f"crypto-user user0:{PASSWORD}\n")
-        self.migrate("--destination-credentials", "there", env={"PIPE": "literally"},
+        self.migrate("--destination-credentials", "there", **WITHOUT_QUOTING,
                      credentials=self.credentials.replace(f"user0:{PASSWORD}", "user0:two words"))
         self.assertEqual(self.single_commands().count("wrap"), 7)
 
