@@ -9,7 +9,6 @@
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/provider.h>
-#include <openssl/provider.h>
 #include <openssl/rsa.h>
 #include <pthread.h>
 #include <stdbool.h>
