@@ -14,9 +14,14 @@ RESTORE_ADVICE = "restore the account by running 'user create' again"
 CHOICE_ADVICE = "find the inconsistent attributes"
 
 
+def command_words(item):
+    """Returns the cloudhsm-cli arguments that repair a user, or [] if 'localhsm status' prints only advice."""
+    return shlex.split(item.get("session-command") or item.get("command", "").removeprefix("cloudhsm-cli "))
+
+
 def can_repair_user(item):
     """Returns False if the user's repair has to wait for another repair."""
-    return "command" in item or REGISTER_ADVICE in item["advice"] or RESTORE_ADVICE in item["advice"]
+    return bool(command_words(item)) or REGISTER_ADVICE in item["advice"] or RESTORE_ADVICE in item["advice"]
 
 
 def choose_values(session, reference):
@@ -77,8 +82,7 @@ class Repair:
 
     def repair_user(self, login, item):
         name = item["username"]
-        if "command" in item:
-            words = shlex.split(item["command"].removeprefix("cloudhsm-cli "))
+        if words := command_words(item):
             self.as_admin(login, "user", words + ([] if "delete" in words else ["--password", PASSWORD]))
             if name in ADMINS and "--deregister-quorum" in words:
                 self.register(name)
