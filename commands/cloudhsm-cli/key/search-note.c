@@ -1,3 +1,4 @@
+/* Sends and withdraws the note for 'localhsm run' about a search that found no key with a label. */
 #include "commands/cloudhsm-cli/key/search-note.h"
 
 #include "base/diagnostic.h"

@@ -1,3 +1,4 @@
+/* Orders the changes of a cluster's quorum values, so that AWS accepts each one. */
 #include "lab/inventory/quorum.h"
 
 void inventory_quorum_targets(const unsigned wanted[QUORUM_VALUES],

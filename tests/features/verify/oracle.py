@@ -159,6 +159,17 @@ class Oracle:
             finally:
                 self.module.call("C_Finalize", None)
 
+    def list_keys(self, name, password):
+        """Lists a user's keys, even if the key availability check would keep the client from using them."""
+        with open(self.copy.config_path(), encoding="utf-8") as file:
+            original = file.read()
+        self.copy.run("configure-cli", "--disable-key-availability-check", check=True)
+        listed = self.copy.ask("key", "list", "--verbose", "--max-items", "999", as_user={
+            "CLOUDHSM_ROLE": "crypto-user", "CLOUDHSM_PIN": f"{name}:{password}"})["matched_keys"]
+        with open(self.copy.config_path(), "w", encoding="utf-8") as file:
+            file.write(original)
+        return listed
+
     def keys_of(self, name, password):
         """Logs in as a user and tries each token key. Returns a list of Use tuples, or None if the login fails."""
         with self.session() as session:
@@ -168,8 +179,7 @@ class Oracle:
                 return None
             keys = session.find({ck.TOKEN: True})
             wrapping = session.generate(AES_KEY_GEN, {ck.VALUE_LEN: 32, ck.TOKEN: False, ck.WRAP: True})
-            listed = self.copy.ask("key", "list", "--verbose", "--max-items", "999", as_user={
-                "CLOUDHSM_ROLE": "crypto-user", "CLOUDHSM_PIN": f"{name}:{password}"})["matched_keys"]
+            listed = self.list_keys(name, password)
             return [try_key(session, key, wrapping, listed) for key in keys]
 
     def use_cluster(self, cluster, adjust=lambda entry: entry):
