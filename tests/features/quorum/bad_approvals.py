@@ -332,7 +332,7 @@ class TokenTest(Approvals):
         admin.data(*CREATE, "--approval", path)
         before = self.state()
         path = self.good(admin, "quorum", "quorum.token")
-        value = ("quorum", "token-sign", "set-quorum-value", "--service", "user", "--approval", path)
+        value = ("quorum", "token-sign", "set-quorum-value", "--service", "quorum", "--approval", path)
         for number in "6", "8":
             self.refuse(admin, (*value, "--value", number), "Invalid quorum value provided.", before)
         admin.data(*value, "--value", "3")
