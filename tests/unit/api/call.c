@@ -1,7 +1,8 @@
 /*
- * Tests that API calls affect only the caller's AWS Region, even when they run concurrently, and
- * that calls with parsed JSON input are validated.
+ * Tests that API calls affect only the caller's AWS Region, even when they run concurrently, that
+ * calls with parsed JSON input are validated, and that a throttled call changes nothing.
  */
+#include "base/trial.h"
 #include "json/json.h"
 #include "localhsm/api.h"
 #include "estate-fixture.h"
@@ -72,6 +73,40 @@ START_TEST(parsed_json_input_is_validated)
 	    ERR_API_UNKNOWN_OPERATION, "RebootHsm");
 	ck_assert_ptr_null(answer);
 	json_free(input);
+}
+END_TEST
+
+static enum trial_fault next_fault;
+static bool was_applied;
+
+static void inject_fault(struct trial_change *change)
+{
+	change->fault = next_fault;
+}
+
+static void record_outcome(const struct trial_change *change UNUSED, bool is_made)
+{
+	was_applied = is_made;
+}
+
+START_TEST(throttled_call_changes_nothing_and_can_be_repeated)
+{
+	static const struct trial_port trial = {.begin = inject_fault, .end = record_outcome};
+
+	estate_close(estate);
+	ports.trial = &trial;
+	succeed(estate_open(home, false, NULL, &ports, &estate, &err));
+
+	next_fault = TRIAL_THROTTLED;
+	was_applied = true;
+	refuse(make_cluster(estate, "eu-west-1", 9, &err), ERR_API_THROTTLED, "Rate exceeded");
+	ck_assert_str_eq(api_exception_name(err.code), "ThrottlingException");
+	ck_assert(!was_applied);
+
+	next_fault = TRIAL_NO_FAULT;
+	ck_assert_int_eq(count_clusters(estate, "eu-west-1", &err), 0);
+	succeed(make_cluster(estate, "eu-west-1", 9, &err));
+	ck_assert_int_eq(count_clusters(estate, "eu-west-1", &err), 1);
 }
 END_TEST
 
@@ -154,6 +189,7 @@ int main(void)
 	tcase_add_checked_fixture(cases, open_estate, close_estate);
 	tcase_add_test(cases, region_of_a_call_does_not_affect_later_calls);
 	tcase_add_test(cases, parsed_json_input_is_validated);
+	tcase_add_test(cases, throttled_call_changes_nothing_and_can_be_repeated);
 	tcase_add_test(cases, concurrent_calls_affect_only_their_own_region);
 	tcase_add_test(cases, attachments_are_per_type_and_shared_by_all_regions);
 	suite_add_tcase(suite, cases);
