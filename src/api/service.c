@@ -30,6 +30,8 @@
 #include <string.h>
 
 #define REASON_MAX 160
+/* A hint lists only this many operations, so that the way to wait still fits in it. */
+#define PENDING_SHOWN 3
 
 /*
  * AWS doesn't document the order of KMS list results, so users can test their code against a
@@ -116,25 +118,30 @@ static void move_advice_to_hint(
 }
 
 /*
- * Begins the hint with the operations in progress, and with how to wait for them. The request might
- * have failed for another reason, so the rest of the hint stays.
+ * Begins the hint with the operations in progress, and with how to wait for them. It names those
+ * that finish last, because they usually started just before the request. The request might have
+ * failed for another reason, so the rest of the hint stays.
  */
 static void advise_waiting(struct estate *estate, struct bytes *pending, struct error *err)
 {
 	struct error original, ignored = ERROR_INIT;
 	enum lag_setting lag = LAG_SETTING_NONE;
+	size_t start = pending->len;
 
 	if (pending->len == 0 || bytes_failed(pending))
 		return;
-	for (size_t i = 0; i < pending->len; i++) {
-		if (pending->data[i] == '\n')
-			pending->data[i] = ' ';
+	for (int lines = 0; start > 0; start--) {
+		if (pending->data[start - 1] != '\n')
+			continue;
+		if (lines++ == PENDING_SHOWN)
+			break;
+		pending->data[start - 1] = ' ';
 	}
 	original = *err;
 	error_advise(err,
-	    "%sIf this request came too early, wait: repeat a describe call, or "
+	    "%s%sIf this request came too early, wait: repeat a describe call, or "
 	    "get-key-rotation-status for a rotation, until the operation has finished.",
-	    bytes_text(pending));
+	    bytes_text(pending) + start, start > 0 ? "Other operations are in progress too. " : "");
 	/* Under 'localhsm run', the options determine the lag. */
 	if (!diagnostic_path() && estate_lag_setting(estate, &lag, &ignored) == 0 &&
 	    lag_is_short(lag))

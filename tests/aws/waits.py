@@ -123,6 +123,16 @@ class DefaultLagTest(EndpointTest):
         self.assertIn(f"{hsm} is still being created", under_run)
         self.assertNotIn("set lag", under_run)
 
+    def test_the_way_to_wait_is_shown_even_if_many_operations_are_in_progress(self):
+        for _ in range(12):
+            key = self.own.lab_command("kms", "create-key").answer["KeyMetadata"]["KeyId"]
+            self.own.lab_command("kms", "rotate-key-on-demand", "--key-id", key)
+        hsm = self.add_hsm()
+        early = "localhsm", "cloudhsmv2", "delete-cluster", *self.target
+        hint = " ".join(self.own.run(*early, env={"LOCALHSM_ERROR_DETAIL": "1"}).stderr.split())
+        self.assertRegex(hint, f"{hsm} is still being created.*Other operations.* wait.*'localhsm set lag none'")
+        self.assertEqual(3, hint.count("is still being"))
+
     def test_turning_the_lag_off_finishes_operations_and_rotations(self):
         self.add_hsm()
         key = "--key-id", self.own.lab_command("kms", "create-key").answer["KeyMetadata"]["KeyId"]
