@@ -126,7 +126,8 @@ static void compare_value(
 void verify_check_quorums(struct verification *verification)
 {
 	const struct verify_side *from = &verification->source, *to = &verification->destination;
-	bool is_compared = verify_shows(to, SHOWN_QUORUM), has_quorum = false;
+	const bool is_required = !verification->plan.is_excluded[PROTECTION_QUORUM];
+	bool is_known = true, has_quorum = false;
 	unsigned wanted[QUORUM_VALUES], current[QUORUM_VALUES];
 	struct quorum_target targets[QUORUM_VALUES];
 
@@ -140,18 +141,23 @@ void verify_check_quorums(struct verification *verification)
 		const enum quorum_service service = targets[i].service;
 
 		has_quorum = has_quorum || wanted[service] >= QUORUM_MIN;
-		is_compared = is_compared && wanted[service] > 0;
+		is_known = is_known && wanted[service] > 0;
 		if (wanted[service] > 0 && verify_shows(to, SHOWN_QUORUM))
 			compare_value(verification, &targets[i], wanted[service]);
 		if (verify_shows(to, SHOWN_QUORUM | SHOWN_USERS))
 			check_admins(verification, service);
 	}
-	if (has_quorum && to->cluster && !verify_shows(to, SHOWN_QUORUM) &&
-	    !verification->plan.is_excluded[PROTECTION_QUORUM])
+	/* After an in-place migration, the source's earlier values can no longer be collected. */
+	if (is_required && !is_known && from->cluster && !verify_shows(from, SHOWN_QUORUM) &&
+	    !is_in_place(&verification->plan))
+		verify_fail(verification, TOPIC_LISTS,
+		    "The inventory doesn't include the source's quorum values, so the destination "
+		    "might require too few approvals. Run the 'collect' script again.");
+	else if (is_required && has_quorum && to->cluster && !verify_shows(to, SHOWN_QUORUM))
 		verify_fail(verification, TOPIC_LISTS,
 		    "The source requires quorum approvals, but the inventory doesn't include the "
 		    "destination's quorum values. Run the 'collect' script again.");
-	else if (!is_compared)
+	else if (!is_known || !verify_shows(to, SHOWN_QUORUM))
 		verify_unchecked(verification,
 		    "The clusters' quorum values weren't compared, because the "
 		    "inventory is missing the values for at least one cluster.");

@@ -88,13 +88,14 @@ class Side:
     def __init__(self, cluster, keys, **description):
         self.cluster, self.users, self.keys, self.description = cluster, source_users(), keys, description
         # Tests can override fields of an inventory file's 'data' object in self.data, and whole files in self.files.
+        # A file whose value is None is omitted.
         self.data, self.files = {}, {}
 
     def lists(self, date=AFTER_MIGRATION):
         files = lists.collected(self.cluster, self.users, self.keys, date, **self.description)
         for name, members in self.data.items():
             files[f"{self.cluster}/{name}.json"]["data"].update(members)
-        return {**files, **self.files}
+        return {name: data for name, data in {**files, **self.files}.items() if data is not None}
 
 
 def unrelated(keys):
@@ -620,6 +621,18 @@ class VerifyTest(LabTest):
             self.assertFinding(0, "quorum", "The plan excludes")
             del self.plan["excluded-settings"]
             self.verify(1)
+
+    def test_settings_that_the_inventory_omits_fail_unless_the_plan_excludes_them(self):
+        for setting, name, text in (("quorum", "quorum-values", "source's quorum values"),
+                                    ("mtls", "trust-anchors", "source's mutual TLS settings")):
+            self.migrate("new-cluster")
+            self.source.description["HsmType"] = "hsm2m.medium"
+            del self.plan["source"]["quorum-values"]
+            self.verify(0)
+            self.source.files[f"{SOURCE}/{name}.json"] = None
+            self.assertFinding(1, "lists", text)
+            self.plan["excluded-settings"] = [setting]
+            self.verify(0)
 
     def test_settings_lost_on_a_clone_still_fail_with_a_second_plan(self):
         def plan_again():
