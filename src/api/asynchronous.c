@@ -25,6 +25,7 @@ static const struct operation {
     {"CopyBackupToRegion", "backupId"},
     {"ReplicateKey", "replicaRegion"},
     {"UpdatePrimaryRegion", "primaryRegion"},
+    {"RotateKeyOnDemand", "keyId"},
     {"ConnectCustomKeyStore", "customKeyStoreId"},
     {"DisconnectCustomKeyStore", "customKeyStoreId"},
 };

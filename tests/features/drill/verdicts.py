@@ -663,6 +663,12 @@ class WaitsTest(DrillCase):
         self.assertEqual(list(self.drill(script, *only, "--lag", "none")), [only[1]])
         self.assertIn("a wait is missing", self.run_drill(script, *only, "--lag", "short").data)
 
+    def test_missing_wait_for_a_rotation_is_a_problem(self):
+        key = self.estate.lab_command("kms", "create-key").answer["KeyMetadata"]["KeyId"]
+        trial = self.trial(f"""localhsm kms rotate-key-on-demand --key-id {key} &&
+            localhsm kms list-key-rotations --key-id {key} | grep -q ON_DEMAND""", "waits", status=1)
+        self.assertEqual((trial["reason"], trial["pending"].split(":")[0]), ("missing-wait", "RotateKeyOnDemand"))
+
     def test_unset_lag_applies_only_to_the_waits_unless_the_script_resets_the_estate(self):
         self.estate.lab_command("destroy", "--yes")
         script = """id=$(localhsm cloudhsmv2 create-cluster --hsm-type hsm2m.medium --mode FIPS \\

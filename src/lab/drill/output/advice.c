@@ -224,8 +224,9 @@ static const struct row {
 	{MISSING_WAIT,
 	    "After each asynchronous call, describe the resource in a loop until it has its "
 	    "final state, such as ACTIVE for an HSM or READY for a backup, or until a deleted "
-	    "resource is gone. A fixed sleep isn't enough, because AWS's times vary. To turn "
-	    "off this check, add '--lag none'."}},
+	    "resource is gone. For a rotation, repeat get-key-rotation-status until it no longer "
+	    "shows OnDemandRotationStartDate. A fixed sleep isn't enough, because AWS's times "
+	    "vary. To turn off this check, add '--lag none'."}},
     {PROBLEM_NO_LOGIN, NULL,
 	{"no-login", "The application stays down if an outage ends its login",
 	    "Reconnect after an error.", .has_library_advice = true}},
