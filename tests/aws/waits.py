@@ -133,6 +133,14 @@ class DefaultLagTest(EndpointTest):
         self.assertRegex(hint, f"{hsm} is still being created.*Other operations.* wait.*'localhsm set lag none'")
         self.assertEqual(3, hint.count("is still being"))
 
+    def test_an_early_request_to_cloudhsm_classic_says_how_to_wait(self):
+        self.own.lab_command("set", "lag", "realistic")
+        arn = self.own.lab_command("cloudhsm", "create-hsm", "--subnet-id", "subnet-0000001b", "--ssh-key",
+                                   "ssh-rsa AAAA", "--iam-role-arn", "arn:aws:iam::111122223333:role/cloudhsm",
+                                   "--subscription-type", "PRODUCTION").answer["HsmArn"]
+        early = self.own.run("localhsm", "cloudhsm", "delete-hsm", "--hsm-arn", arn, env={"LOCALHSM_ERROR_DETAIL": "1"})
+        self.assertRegex(" ".join(early.stderr.split()), "is PENDING.*Repeat describe-hsm")
+
     def test_turning_the_lag_off_finishes_operations_and_rotations(self):
         self.add_hsm()
         key = "--key-id", self.own.lab_command("kms", "create-key").answer["KeyMetadata"]["KeyId"]

@@ -63,9 +63,13 @@ int classic_find_running(struct classic_call *call, struct luna_appliance *appli
 	if (rc != 0)
 		return rc;
 	rc = read_status(call, &status, appliance);
-	if (rc == 0 && status != CLASSIC_RUNNING)
-		rc = error_raisef(call->err, ERR_CLASSIC_STATE, "HSM %s is %s. It must be RUNNING.",
-		    call->resource.row.name, names[status]);
+	if (rc != 0 || status == CLASSIC_RUNNING)
+		return rc;
+	rc = error_raisef(call->err, ERR_CLASSIC_STATE, "HSM %s is %s. It must be RUNNING.",
+	    call->resource.row.name, names[status]);
+	if (status == CLASSIC_PENDING)
+		error_advise(call->err, "The HSM is still being created. Repeat describe-hsm until "
+					"its status is RUNNING.");
 	return rc;
 }
 
