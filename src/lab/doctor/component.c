@@ -96,36 +96,53 @@ struct config *doctor_load_model(const struct doctor *doctor)
 	return NULL;
 }
 
-/* Adds the options without which a library couldn't do what the model's program can do. */
-static void add_options_of(struct doctor *doctor, const struct config *model)
+static void add_mtls_options(struct doctor *doctor, const struct config *model, size_t index)
 {
 	bool has_certificate = false, has_key = false;
-	const char *certificate = config_mtls_certificate(model, 0, &has_certificate);
-	const char *key = config_mtls_key(model, 0, &has_key);
+	const char *certificate = config_mtls_certificate(model, index, &has_certificate);
+	const char *key = config_mtls_key(model, index, &has_key);
 
 	if (has_certificate && has_key)
 		doctor_words(doctor, "--client-cert-hsm-tls-file", certificate,
 		    "--client-key-hsm-tls-file", key);
-	if (!config_key_availability_check(model, 0))
-		doctor_words(doctor, "--disable-key-availability-check");
 }
 
-/* Adds steps that configure a library for the cluster that this host's other programs use. */
+/* Adds a step for each working cluster of the model, and returns false if there is none. */
+static bool copy_clusters(
+    struct doctor *doctor, const struct component *library, const struct config *model)
+{
+	bool has_cluster = false;
+
+	for (size_t i = 0; i < config_cluster_count(model); i++) {
+		const struct doctor_entry entry = {library, model, i};
+		struct doctor_target target;
+
+		doctor_target_find(doctor, &entry, &target);
+		if (target.estate && doctor_target_is_trusted(&entry, &target)) {
+			doctor_program(doctor, library->tool);
+			if (has_cluster)
+				doctor_words(doctor, "add-cluster");
+			doctor_words(doctor, "--cluster-id", target.view.cluster_id, "--region",
+			    target.region, "--hsm-ca-cert", config_ca_file(model, i));
+			add_mtls_options(doctor, model, i);
+			if (!has_cluster && !config_key_availability_check(model, i))
+				doctor_words(doctor, "--disable-key-availability-check");
+			has_cluster = true;
+		}
+		doctor_target_done(&target);
+	}
+	return has_cluster;
+}
+
+/* Adds steps that configure a library for the clusters that this host's other programs use. */
 static void repair_unconfigured_library(struct doctor *doctor, const struct doctor_entry *library)
 {
 	struct config *model = doctor_load_model(doctor);
-	const struct doctor_entry entry = {library->component, model, 0};
-	struct doctor_target target = {.estate = NULL};
 
-	if (model && doctor->estate && config_cluster_count(model) == 1)
-		doctor_target_find(doctor, &entry, &target);
-	if (target.estate) {
-		doctor_repair_addresses(doctor, &entry, &target);
-		add_options_of(doctor, model);
-	} else {
+	if (!model || !doctor->estate ||
+	    (config_cluster_count(model) > 1 && !library->component->allows_several_clusters) ||
+	    !copy_clusters(doctor, library->component, model))
 		doctor_repair_unknown_cluster(doctor, library);
-	}
-	doctor_target_done(&target);
 	config_free(model);
 }
 

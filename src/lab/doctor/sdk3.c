@@ -38,6 +38,31 @@ static const char *address_of(const struct cluster_view *view)
 	return "<HSM_IP>";
 }
 
+/* The configure tool has no option for the CA file, but finds the file under this name. */
+static void copy_ca_file(
+    struct doctor *doctor, const struct doctor_entry *entry, const struct doctor_target *target)
+{
+	doctor_step(doctor, "cp", "--", config_ca_file(entry->config, entry->index),
+	    pool_format(&doctor->pool, "%s/" CONFIG_CA_FILE_OF, doctor->host->home.client,
+		target->view.cluster_id));
+}
+
+/* 'localhsm join' writes no CA file if cloudhsm-cli already has a correct one somewhere else. */
+static void provide_ca_file(struct doctor *doctor, const struct doctor_target *target)
+{
+	struct config *model = doctor_load_model(doctor);
+	struct doctor_entry entry = {NULL, model, 0};
+	const size_t count = model && target->estate ? config_cluster_count(model) : 0;
+
+	while (entry.index < count && !doctor_target_is_trusted(&entry, target))
+		entry.index++;
+	if (entry.index < count)
+		copy_ca_file(doctor, &entry, target);
+	else
+		doctor_localhsm(doctor, "join", "--cluster-id", target->view.cluster_id);
+	config_free(model);
+}
+
 /*
  * Adds steps that configure the client again. If the file is invalid or has the wrong CA file, it
  * is renamed first, because the configure tool can't change that setting.
@@ -57,7 +82,7 @@ static void repair(struct doctor *doctor, const char *path, const struct doctor_
 	doctor_offer_choices(doctor, &target);
 	ca_file = doctor_target_ca_file(doctor, &target);
 	if (!keeps_file && !ca_file)
-		doctor_localhsm(doctor, "join", "--cluster-id", target.view.cluster_id);
+		provide_ca_file(doctor, &target);
 	doctor_program(doctor, "configure");
 	doctor_words(doctor, "-a", address_of(&target.view));
 	free(ca_file);
@@ -169,12 +194,8 @@ static bool repair_like(struct doctor *doctor, const struct doctor_entry *entry)
 	if (is_usable) {
 		char *ca_file = doctor_target_ca_file(doctor, &target);
 
-		/* The configure tool has no option for the CA file, but finds it under this name.
-		 */
 		if (!ca_file)
-			doctor_step(doctor, "cp", "--", config_ca_file(entry->config, entry->index),
-			    pool_format(&doctor->pool, "%s/" CONFIG_CA_FILE_OF,
-				doctor->host->home.client, target.view.cluster_id));
+			copy_ca_file(doctor, entry, &target);
 		doctor_program(doctor, "configure");
 		doctor_words(doctor, "-a", address_of(&target.view));
 		free(ca_file);

@@ -355,6 +355,26 @@ class DoctorTest(LabTest):
         self.repair("sdk3", "not configured", "skipped")
         self.type(KMU)
 
+    def test_sdk3_repair_works_after_configure_ran_without_the_ca_file(self):
+        self.start("hsm1")
+        self.type('cp "$CA" own.crt; export LOCALHSM_CLIENT=$PWD/application;'
+                  'configure-cli --cluster-id "$ID" --hsm-ca-cert own.crt;'
+                  """configure -a "$(localhsm cloudhsmv2 describe-clusters | jq -r '.Clusters[0].Hsms[0].EniIp')" """)
+        self.assertNotEqual(self.type(KMU, check=False).status, 0)
+        self.repair("sdk3", "hsm_ca_file")
+        self.type(KMU)
+
+    def test_the_pkcs11_library_gets_every_cluster_of_the_client(self):
+        self.start()
+        self.type("""export NEW=$(localhsm up | jq -r '.data."cluster-id"'); cp "$CA" first.crt;"""
+                  """cp "$(jq -r '.clusters[1].cluster.hsm_ca_file' "$CFG")" second.crt;"""
+                  'export LOCALHSM_CLIENT=$PWD/application; configure-cli --cluster-id "$ID" --hsm-ca-cert first.crt;'
+                  'configure-cli add-cluster --cluster-id "$NEW" --hsm-ca-cert second.crt')
+        self.repair("pkcs11", "its own configuration file", "skipped")
+        clusters = self.type("cat application/etc/cloudhsm-pkcs11.cfg").answer["clusters"]
+        self.assertEqual([each["cluster"]["cluster_id"] for each in clusters], [self.env["ID"], self.env["NEW"]])
+        self.assertEqual(self.findings(), [])
+
     def test_the_cluster_certificate_is_not_a_ca(self):
         self.start()
         self.type("localhsm cloudhsmv2 describe-clusters --query 'Clusters[0].Certificates.ClusterCertificate' "
