@@ -226,6 +226,15 @@ class KeyFilesTest(LabTest):
                     self.estate.shell(text.split(", run: ")[1] + " >advised.pem")
                     self.assertEqual(self.estate.read("advised.pem"), self.estate.read("rsa.pub"))
 
+    def test_advice_for_a_pasted_block_says_to_restore_its_lines(self):
+        step = "First save the PEM block alone"
+        for script in "sed 's/^/  /'", "tr '\\n' ' '", "jq -Rs '{Certificate: .}'":
+            with self.subTest(script):
+                self.estate.shell(f"{script} <rsa.crt >pasted")
+                self.assertIn(step, self.import_key("pasted").data)
+        self.estate.shell("openssl x509 -in rsa.crt -text >pasted")
+        self.assertNotIn(step, self.import_key("pasted").data)
+
     def test_advice_for_a_ca_certificate_in_der(self):
         estate = self.lab.estate("hsm2m")
         estate.shell('cp "$LOCALHSM_CLIENT/etc/customerCA.crt" ca.pem && cp ca.pem "my ca" && '

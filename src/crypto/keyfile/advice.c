@@ -210,6 +210,9 @@ static void append_advice(struct bytes *out, enum wanted wanted, enum piece piec
 	if (needs_conversion(piece, form))
 		bytes_append_text(out,
 		    ". First save the file as UTF-8, with LF line endings and no byte order mark");
+	else if (form == TEXT_PASTED)
+		bytes_append_text(out, ". First save the PEM block alone, with its line breaks and "
+				       "without indentation");
 	if (wanted == WANTED_PRIVATE) {
 		bytes_append_format(out, ". To write the %s to ", wants[wanted].noun);
 		append_name(out, path, ".pem");

@@ -14,6 +14,7 @@ enum text_form {
 	TEXT_UNIX,
 	TEXT_WINDOWS, /* UTF-8 with a byte order mark or carriage returns */
 	TEXT_WIDE,    /* UTF-16 */
+	TEXT_PASTED,  /* A PEM block that is indented, quoted, or on one line */
 };
 
 #define ADVICE_MAX 900

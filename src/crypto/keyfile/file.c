@@ -144,10 +144,23 @@ static void read_text(struct key_file *file, const void *data, size_t len,
 	}
 }
 
+/* Returns true if the first BEGIN marker shares its line with other text, which OpenSSL rejects. */
+static bool is_pasted(const char *text, size_t len)
+{
+	const char *begin = memmem(text, len, "-----BEGIN ", strlen("-----BEGIN "));
+	const char *end =
+	    begin ? memmem(begin + 5, len - (size_t)(begin + 5 - text), "-----", 5) : NULL;
+
+	return end && ((begin > text && begin[-1] != '\n') ||
+			  (end + 5 < text + len && end[5] != '\n' && end[5] != '\r'));
+}
+
 static enum text_form find_text_form(const void *data, size_t len, const struct decoded *decoded)
 {
 	if (decoded->copy.len > 0)
 		return TEXT_WIDE;
+	if (is_pasted(decoded->start, decoded->len))
+		return TEXT_PASTED;
 	return utf8_bom_length(data, len) > 0 || memchr(decoded->start, '\r', decoded->len)
 		   ? TEXT_WINDOWS
 		   : TEXT_UNIX;
