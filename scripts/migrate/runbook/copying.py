@@ -12,6 +12,7 @@ from .approvals import Approvals
 from .client import Client
 from .cluster import Cluster
 from .cluster_checks import report_foreign_temporary_key
+from .connection import KMS_USER
 from .errors import Failure
 from .files import read_possibly_truncated
 from .keys import Key
@@ -103,6 +104,16 @@ class CopyingRoute(BaseRoute):
             self.report.finding(Level.STOP, "The runbook can't list the keys of these users, so it needs an admin's "
                                 "key list to tell whether any key would stay behind. Make sure that the credentials "
                                 "file has the correct password of an admin.", listing(self.source_check.unlisted_users))
+        elif self.source_check.unlisted_users and not (self.source_check.admin_sees_other_keys
+                                                       or self.plan.kind.endswith("clone")):
+            key_store = (f" For {KMS_USER}, first disconnect the KMS key store, which makes its keys unusable, and "
+                         "have an admin set a new password. Before you reconnect the key store, give KMS that password "
+                         "with 'aws kms update-custom-key-store'."
+                         if KMS_USER in self.source_check.unlisted_users else "")
+            self.report.finding(Level.STOP, "The runbook can't list the keys of these users, and the admin's key list "
+                                "has no secret or private key, so their keys might stay behind unnoticed. Add each "
+                                "user's password to the credentials file, collect a new inventory, and create a new "
+                                f"plan.{key_store}", listing(self.source_check.unlisted_users))
         self.check_unmigrated_keys()
         for name in self._undecided_users():
             self.report.finding(Level.WARNING, UNDECIDED, f"the user {name}")

@@ -243,6 +243,13 @@ class SourceCheck:
         if reference not in self.results.unplanned and not self.is_accounted_for(reference, label, owner):
             self.report_new_key(self.results.add_unplanned(reference, label, owner))
 
+    @property
+    def admin_sees_other_keys(self) -> bool:
+        """True if the admin's list has a key that isn't known to be public. AWS documents only that it has those."""
+        keys = self.source.listed_keys()
+        return any(reference not in keys or keys[reference].key_class != "public-key"
+                   for reference in self.admin_labels)
+
     def _is_unknown(self, reference: str) -> bool:
         return reference not in self.plan.keys and not self.source.find_key(reference)
 

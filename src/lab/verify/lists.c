@@ -143,26 +143,53 @@ static bool is_excused(const struct migration_plan *plan, const char *name)
 	return user ? user->is_waived : is_in_place(plan) && name[0] != '\0';
 }
 
+/* Returns true if the inventory has a key that only an admin listed, without its attributes. */
+static bool has_key_from_admin(const struct verify_side *side)
+{
+	for (size_t i = 0; i < side->n_keys; i++) {
+		if (!key_knows(&side->keys[i], FACT(ATTR_CLASS)))
+			return true;
+	}
+	return false;
+}
+
 /*
  * Requires an admin's key list if any user's own list is missing, because that user's keys would
  * otherwise go unnoticed. On an unrelated destination, only the owners of migrated keys matter.
+ *
+ * An admin might see only public keys (GUESS_ADMIN_KEY_LIST). If the admin's list had shown that
+ * the user has no keys, the user wouldn't count as unlisted, so it must show a further key. A
+ * backup copies unseen keys too, so a clone and an in-place migration don't need that evidence.
  */
 static void check_admin_list(struct verification *verification, const struct verify_side *side)
 {
-	if (side->cluster->saved.has_admin_list ||
-	    (side != &verification->source && !is_clone(&verification->plan) &&
-		!is_in_place(&verification->plan)))
+	const bool keeps_all = is_clone(&verification->plan) || is_in_place(&verification->plan);
+	const struct inventory_user *user = side->cluster->users,
+				    *end = user + side->cluster->n_users;
+
+	while (user < end && !user->is_unlisted)
+		user++;
+	if (user == end || (side != &verification->source && !keeps_all))
 		return;
-	for (size_t i = 0; i < side->cluster->n_users; i++) {
-		if (side->cluster->users[i].is_unlisted) {
-			verify_fail(verification, TOPIC_LISTS,
-			    "The inventory of the %s cluster has neither the key list of user %s "
-			    "nor an admin's key list, so it might be missing keys. Add an admin to "
-			    "the credentials file, and run the 'collect' script again.",
-			    side->name, side->cluster->users[i].name);
-			return;
-		}
-	}
+	if (!side->cluster->saved.has_admin_list)
+		verify_fail(verification, TOPIC_LISTS,
+		    "The inventory of the %s cluster has neither the key list of user %s "
+		    "nor an admin's key list, so it might be missing keys. Add an admin to "
+		    "the credentials file, and run the 'collect' script again.",
+		    side->name, user->name);
+	else if (!keeps_all && !has_key_from_admin(side))
+		verify_fail(verification, TOPIC_LISTS,
+		    "The source's inventory has no key list of user %s, and the admin's key list "
+		    "doesn't show whether that user has keys. Add that user's password to the "
+		    "credentials file, and run the 'collect' script again.%s",
+		    user->name,
+		    strcmp(user->name, KMS_USER) == 0 ? " To get that password, disconnect the KMS "
+							"key store, which makes its keys "
+							"unusable, and have an admin set a new "
+							"password. Before you reconnect the "
+							"key store, give KMS that password with "
+							"'aws kms update-custom-key-store'."
+						      : "");
 }
 
 /*
@@ -330,7 +357,12 @@ static void check_hsms_reached(struct verification *verification, const struct v
 {
 	const size_t reached = side->cluster->saved.n_serials, all = side->cluster->n_hsms;
 
-	if (reached == 0)
+	if (reached == 0 && !side->cluster->saved.is_from_sdk3)
+		verify_fail(verification, TOPIC_LISTS,
+		    "The inventory of the %s cluster is missing the output of 'cluster hsm-info', "
+		    "which shows whether every HSM responded. Run the 'collect' script again.",
+		    side->name);
+	else if (reached == 0)
 		verify_unchecked(
 		    verification, pool_format(&verification->pool,
 				      "The inventory of the %s cluster might not cover every HSM. "

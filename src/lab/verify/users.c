@@ -46,7 +46,7 @@ static void compare_registrations(struct verification *verification,
 	const struct inventory_user *original =
 	    verify_listed_user(&verification->source, user->name);
 	const bool is_fresh = original && !original->is_presumed;
-	const bool mfa = is_fresh ? original->mfa : user->mfa;
+	const bool mfa = is_fresh ? original->mfa_on != 0 : user->mfa;
 	const bool quorum = is_fresh ? original->quorum : user->quorum;
 	const bool is_copied = route_copies(user->route) || !route_moves(user->route) ||
 			       (user->route == ROUTE_EXISTS && is_clone(&verification->plan));

@@ -118,6 +118,14 @@ class OverridesTest(RunbookTest):
         self.assertIn("pass --allow-new-keys", self.migrate(status=1).stderr)
         self.assertEqual(self.verify(self.migrate("--allow-new-keys"))["counts"]["key-outcomes"]["only-on-source"], 2)
 
+    def test_an_admins_list_without_secret_keys_does_not_show_what_stays_behind(self):
+        self.make_source(kms=STORE)
+        self.plan_it(from_lists=True, destination=["--to", "kms"])
+        self.plan_it(*advised_exclusion(self.migrate(status=1)), from_lists=True, destination=["--to", "kms"])
+        output = self.migrate(status=1, run_options=["--guess", "ADMIN_KEY_LIST"])
+        self.assertRegex(output.stderr, "has no secret or private key.*disconnect.*\n +kmsuser")
+        self.assertEqual(self.count_calls("create-key"), 0)
+
     def test_two_excluded_owners_need_no_passwords(self):
         for destination, overrides in (["--to", "kms"], []), ([], ["--allow-missing-passwords"]):
             with self.subTest(destination=destination):

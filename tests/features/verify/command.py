@@ -587,6 +587,14 @@ class VerifyTest(LabTest):
         self.source.data["keys"] = {"listed_by": ["alice"]}
         self.assertFinding(1, "lists", "neither the key list of user bob nor an admin's")
 
+    def test_an_admins_list_that_lacks_known_keys_is_no_evidence(self):
+        self.migrate("waived")
+        self.source.keys = [key for key in self.source.keys if key["key-info"]["key-owners"][0]["username"] != "bob"]
+        self.source.data["keys"] = {"listed_by": ["admin", "alice"], "admin_list_is_whole": False}
+        self.assertFinding(1, "lists", "doesn't show whether that user has keys")
+        self.source.data["keys"]["admin_list_is_whole"] = True
+        self.verify(0)
+
     # The following tests cover users and cluster settings.
 
     def test_missing_or_changed_users_fail(self):
@@ -633,6 +641,20 @@ class VerifyTest(LabTest):
             self.assertFinding(1, "lists", text)
             self.plan["excluded-settings"] = [setting]
             self.verify(0)
+
+    def test_a_setting_that_only_some_hsms_of_the_source_have_is_required(self):
+        self.migrate("new-cluster")
+        self.source.description["HsmType"] = "hsm2m.medium"
+        self.source.data = {"mtls-enforcement": {"mtls-enforcement-level": "inconsistent"}}
+        self.assertFinding(1, "mtls", "Some of the source's HSMs enforce")
+        self.migrate("new-cluster")
+        self.source.users[0].update(mfa=[{"strategy": "token-sign", "status": "inconsistent"}])
+        self.assertFails("admin", "differs", "mfa")
+
+    def test_an_inventory_must_show_that_every_hsm_responded(self):
+        self.migrate("new-cluster")
+        self.source.files[f"{SOURCE}/hsm-info.json"] = None
+        self.assertFinding(1, "lists", "cluster hsm-info")
 
     def test_settings_lost_on_a_clone_still_fail_with_a_second_plan(self):
         def plan_again():
