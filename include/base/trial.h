@@ -174,7 +174,10 @@ struct trial_password {
 
 struct trial_wrap {
 	uint64_t reference; /* The reference of the key that was wrapped. */
-	/* These digests identify the material of both keys. See struct wrapped_key. */
+	/*
+	 * These digests identify the material of both keys. See struct wrapped_key. For an export
+	 * in plaintext, 'wrapping_key' is all zeros.
+	 */
 	unsigned char payload[TRIAL_DIGEST_LEN], wrapping_key[TRIAL_DIGEST_LEN];
 	/* The fingerprints of the export's first bytes in binary, base64, and both cases of hex. */
 	struct trial_password encodings[TRIAL_WRAP_ENCODINGS];

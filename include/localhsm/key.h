@@ -373,6 +373,12 @@ MUST_CHECK int key_wrap(struct connection *connection, const struct wrap_paramet
     const struct wrap_approvals *approvals, const struct wrap_keeper *keeper,
     struct wrapped_key *wrapped, struct error *err);
 /*
+ * Tells a drill that the caller will save a wrapped key in plaintext. 'data' is a part of that
+ * plaintext which identifies the key.
+ */
+void key_note_plaintext_export(const struct connection *connection,
+    const struct wrapped_key *wrapped, const unsigned char *data, size_t len);
+/*
  * ERR_UNWRAP_FAILED, whatever is wrong with the wrapped bytes: see crypto.h. A key that was in them
  * and that the HSM does not take: ERR_POLICY, ERR_KEY_SIZE, ERR_PUBLIC_EXPONENT.
  */

@@ -171,18 +171,38 @@ static int check_class(
 	return rc;
 }
 
+struct kept_key {
+	struct wrapped_key identity; /* This copy omits the wrapped bytes. */
+	struct secret wrapped;
+};
+
 static int keep_wrapped(void *context, const struct wrapped_key *wrapped, struct error *err)
 {
-	return secret_set(context, wrapped->data.data, wrapped->data.len) == 0
+	struct kept_key *kept = context;
+
+	kept->identity = *wrapped;
+	kept->identity.data = (struct bytes)BYTES_INIT;
+	return secret_set(&kept->wrapped, wrapped->data.data, wrapped->data.len) == 0
 		   ? 0
 		   : error_raise(err, ERR_MEMORY);
+}
+
+/*
+ * Returns the offset of the bytes by which a drill recognizes an exported private key. They start a
+ * line of the PEM file, and come after the header and the modulus, which aren't secret.
+ */
+static size_t find_private_part(const struct secret *der)
+{
+	const size_t line = 48, middle = der->len / 2 / line * line;
+
+	return middle == 0 && der->len > line ? line : middle;
 }
 
 static int export_clear(struct kmu_app *app, const struct args *args, enum key_class class,
     struct secret *material, struct reply *reply, struct error *err)
 {
-	struct secret wrapped = SECRET_INIT;
-	const struct wrap_keeper keeper = {keep_wrapped, &wrapped};
+	struct kept_key kept = {.wrapped = SECRET_INIT};
+	const struct wrap_keeper keeper = {keep_wrapped, &kept};
 	int rc = check_class(app, args, class, err);
 
 	if (rc == 0)
@@ -192,13 +212,19 @@ static int export_clear(struct kmu_app *app, const struct args *args, enum key_c
 	if (rc == 0) {
 		kmu_next_call(app, reply, "Cfm3UnWrapHostKey");
 		app->call.layout = 0;
-		rc = wrap_data(app, args, true, &wrapped, material, err);
+		rc = wrap_data(app, args, true, &kept.wrapped, material, err);
+	}
+	if (rc == 0) {
+		const size_t offset = class == KEY_CLASS_PRIVATE ? find_private_part(material) : 0;
+
+		key_note_plaintext_export(app->connection, &kept.identity, material->data + offset,
+		    material->len - offset);
 	}
 	if (rc == 0 && !args_has_by_name(args, "wk")) {
 		kmu_print_success(app, reply);
 		reply_print(reply, "\n");
 	}
-	secret_done(&wrapped);
+	secret_done(&kept.wrapped);
 	return rc;
 }
 

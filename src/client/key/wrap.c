@@ -163,15 +163,23 @@ static int wrap_for_keeper(struct connection *connection, struct wrapping *wrapp
 	return rc ? rc : record(connection, wrapping, err);
 }
 
-static void note_success(const struct ports *ports, const struct wrapped_key *wrapped)
+static void note_export(const struct ports *ports, const struct wrapped_key *wrapped,
+    bool is_plaintext, const unsigned char *data, size_t len)
 {
 	struct trial_wrap record = {.reference = wrapped->payload_reference};
 
 	if (!ports->trial || !ports->trial->wrapped)
 		return;
 	memcpy(record.payload, wrapped->payload_digest, sizeof(record.payload));
-	memcpy(record.wrapping_key, wrapped->wrapping_digest, sizeof(record.wrapping_key));
-	ports->trial->wrapped(&record, wrapped->data.data, wrapped->data.len);
+	if (!is_plaintext)
+		memcpy(record.wrapping_key, wrapped->wrapping_digest, sizeof(record.wrapping_key));
+	ports->trial->wrapped(&record, data, len);
+}
+
+void key_note_plaintext_export(const struct connection *connection,
+    const struct wrapped_key *wrapped, const unsigned char *data, size_t len)
+{
+	note_export(connection->client->ports, wrapped, true, data, len);
 }
 
 static void note_failure(const struct connection *connection)
@@ -211,7 +219,7 @@ int key_wrap(struct connection *connection, const struct wrap_parameters *parame
 	wrapped_key_done(wrapped);
 	*wrapped = context.wrapped;
 	trial_note_completed(connection->client->ports, "key-wrap");
-	note_success(connection->client->ports, wrapped);
+	note_export(connection->client->ports, wrapped, false, wrapped->data.data, wrapped->data.len);
 	return 0;
 }
 

@@ -619,6 +619,30 @@ class MissingWorkTest(DrillCase):
             self.verdicts(f"label={label}; {script}", "key-wrap:1:throttled")
             self.assertEqual(self.report["passed"], passes, (label, self.report["summary"]))
 
+    def test_round_trip_to_a_session_key_is_exempt(self):
+        self.verdicts("""set -e; aes new
+            data=$(alice key wrap aes-no-pad --payload-filter attr.label=new --wrapping-filter attr.label=kek |
+                jq -er .data.wrapped_key_data)
+            alice key unwrap aes-no-pad --filter attr.label=kek --data $data --key-type-class aes --label copy --session
+            alice key delete --filter attr.label=new""", "key-generate:1:throttled")
+        self.assertTrue(self.report["passed"], self.report["summary"])
+
+    def test_plaintext_export_of_client_sdk_3_is_readable(self):
+        estate = self.lab.estate("hsm1")
+        functions = f"""set -eo pipefail
+            kmu() {{ key_mgmt_util singlecmd loginHSM -u CU -s alice -p '{PASSWORD}' "$@"; }}
+            handle() {{ kmu findKey -l "$@" | sed -n '/number of keys matched/{{n;p}}' | tr -dc 0-9; }}
+            """
+        estate.shell(functions + """kmu genSymKey -t 31 -s 32 -l wrapper; kmu genSymKey -t 31 -s 16 -l aes
+            kmu genRSAKeyPair -m 2048 -e 65537 -l rsa; kmu genECCKeyPair -i 2 -l ec""")
+        for command, key, then, passes in (("exSymKey", "aes", ":", True), ("exSymKey", "aes", "gzip out", False),
+                                           ("exportPrivateKey", "rsa -c 3", ":", True),
+                                           ("exportPrivateKey", "ec -c 3", ":", True)):
+            script = functions + f"""key=$(handle {key}); [ -n "$key" ] || exit 0
+                rm -f out*; kmu {command} -k $key -w $(handle wrapper) -out out; {then}; kmu deleteKey -k $key"""
+            report = estate.run("localhsm", "drill", "--only", "key-delete:1:throttled", "--", "bash", "-c", script).data
+            self.assertEqual(report["passed"], passes, (key, report["summary"]))
+
     def test_key_that_is_deleted_without_being_wrapped_is_lost_although_its_export_is_unreadable(self):
         self.assertEqual(self.verdicts(f"{WRAP} | gzip >data.gz; {DELETE}", "key-wrap:1:throttled")[0][0], "lost")
 
