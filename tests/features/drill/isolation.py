@@ -253,7 +253,7 @@ class DirectoryTest(IsolationCase):
     @unittest.skipIf(LANDLOCK_VERSION < 3, "it needs Landlock")
     def test_denial_in_the_baseline_does_not_hide_a_blocked_write_in_a_trial(self):
         self.env = {**self.env, "LANGUAGE": "de"}
-        script = f"""[ "$LANGUAGE" = C ]; echo 'find: lost+found: Permission denied'
+        script = f"""[ "$LANGUAGE" = C ]; echo 'find: /nowhere/lost+found: Permission denied'
             carol || {{ cd {self.user}; echo >>errors.log; }}"""
         for machine in one_of(self, WITHOUT_MOUNTS):
             limit, = self.passes(machine, script)["limits"]
@@ -800,7 +800,7 @@ class ElsewhereTest(IsolationCase):
 
     def test_write_to_a_relative_path_is_found_in_the_baseline(self):
         for machine in all_of(self, WITH_MOUNTS, WITHOUT_MOUNTS):
-            for write in "echo new >escrow", "cp /dev/null escrow", "rm -f escrow":
+            for write in "echo new >escrow", "cp /dev/null escrow", "rm -f escrow", "echo | tee -a escrow":
                 self.assertBlocked(machine, f"(cd {self.vault}; {write}) || :; carol", "escrow'?: ")
 
     def test_message_without_a_path_is_quoted(self):
@@ -811,6 +811,11 @@ class ElsewhereTest(IsolationCase):
         self.estate.write("log", f"{self.file}: Read-only file system\n{self.file}: Permission denied\n")
         for machine in one_of(self, WITH_MOUNTS, WITHOUT_MOUNTS):
             self.passes(machine, "echo begun >>log; echo 'if error in (EROFS, EXDEV):' >new.py; carol", *self.TRIAL)
+
+    def test_output_that_resembles_an_error_is_ignored(self):
+        script = 'echo "$RANDOM$$ old password: permission denied, as expected"; echo cross-device replication; carol'
+        for machine in one_of(self, WITH_MOUNTS, WITHOUT_MOUNTS):
+            self.passes(machine, script, *self.TRIAL)
 
     def test_temporary_directories_and_devices_stay_writable(self):
         script = """for each in "$TMPDIR" /tmp /var/tmp /dev/shm; do file=$(mktemp -p "$each"); rm "$file"; done

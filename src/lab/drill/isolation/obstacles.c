@@ -12,6 +12,7 @@
 
 #include <ctype.h>
 #include <errno.h>
+#include <fnmatch.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -199,7 +200,7 @@ static const char *explain_connection(const struct setup *setup, const char *lin
 
 static bool reports_cross_device(const char *line)
 {
-	return reports(line, "cross-device", "EXDEV");
+	return reports(line, "cross-device link", "EXDEV");
 }
 
 /*
@@ -320,10 +321,17 @@ static const char *explain_line(const struct setup *setup, size_t number, const 
 	return has_landlock ? explain_landlock_error(setup, number, line) : NULL;
 }
 
+/* Go's messages end with the system's text in lowercase, and Node.js's messages have the code. */
+static bool quotes_denial(const char *line)
+{
+	return strstr(line, "Permission denied") || strstr(line, "EACCES: ") ||
+	       fnmatch("*: permission denied", line, 0) == 0;
+}
+
 static bool might_be_denial(const struct isolation *isolation, const char *line)
 {
 	if (!isolation->has_mounts)
-		return isolation->landlock.rights != 0 && strcasestr(line, "permission denied");
+		return isolation->landlock.rights != 0 && quotes_denial(line);
 	return strcasestr(line, "read-only file system") ||
 	       (isolation->mount_points.count > 0 && strcasestr(line, "resource busy"));
 }
@@ -364,20 +372,25 @@ struct obstacles obstacles_find(const struct setup *setup, size_t number)
 	return search_run(setup, number, NULL);
 }
 
-/* Recognizes a failed write to a relative path, in the words of the shells and the GNU tools. */
-static bool reports_relative_write(const char *line)
+/*
+ * Returns true if a denial might concern a relative path after a 'cd' out of the copies. That is
+ * not the case if the message has an absolute path, or names a file in the working directory whose
+ * own mode denies access.
+ */
+static bool might_follow_cd(const struct setup *setup, size_t number, const char *line)
 {
-	static const char *const phrases[] = {": line ", "cannot create", "cannot touch",
-	    "cannot remove", "cannot move", "for writing"};
-	const char *message = skip_program(line);
+	char buffer[PATH_MAX];
+	const char *directory = trial_file(setup, number, setup->isolation->directory, buffer);
 
-	for (size_t i = 0; i < ARRAY_LENGTH(phrases); i++) {
-		const char *at = strstr(message, phrases[i]);
+	for (const char *at = skip_program(line); *(at += strspn(at, SEPARATORS)) != '\0';) {
+		const int len = (int)strcspn(at, SEPARATORS);
+		const char *path = pool_format(setup->pool, "%s/%.*s", directory, len, at);
 
-		if (at)
-			return !strstr(at, " /") && !strstr(at, "'/") && !strstr(at, "\"/");
+		if (at[0] == '/' || (access(path, R_OK | W_OK) != 0 && errno == EACCES))
+			return false;
+		at += len;
 	}
-	return false;
+	return true;
 }
 
 const char *obstacles_describe(
@@ -390,13 +403,13 @@ const char *obstacles_describe(
 		return found.explanation;
 	/*
 	 * "Permission denied" has many causes, so a line counts only if the first run lacked it, or
-	 * if it reports a write that might have followed a 'cd' out of the copies.
+	 * if it might report a write that followed a 'cd' out of the copies.
 	 */
 	if (!setup->isolation->has_mounts && !found.needs_public_directory)
 		usual = obstacles_find(setup, 0).denials;
 	for (size_t i = 0; i < found.denials.count; i++) {
 		if (!text_is_among(found.denials.items[i], usual.items, usual.count) ||
-		    reports_relative_write(found.denials.items[i]))
+		    might_follow_cd(setup, number, found.denials.items[i]))
 			return pool_format(setup->pool,
 			    "The drill might have blocked a write, because the command reported "
 			    "\"%s\". Keep the file in $TMPDIR, or use a relative path without "
