@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "base/files.h"
 #include "base/stray.h"
+#include "base/text.h"
 #include "lab/apply/network.h"
 
 #include <ctype.h>
@@ -28,16 +29,16 @@ static const char *const sources[SOURCES] = {"material", "material-env", "materi
 /*
  * Returns true if key material appears to be hexadecimal text. Test vectors are usually published
  * in that form, and reading one as base64 or as raw bytes would silently produce the wrong key. The
- * digits can be in groups that blanks, colons, or commas separate, and each group can start with
- * "0x". A value that starts with "A" and has no digit 0-9 doesn't count, because "AAAA..." is valid
- * base64 for an all-zero key.
+ * digits can be in quotes, and in groups that blanks, colons, or commas separate. Hyphens can
+ * separate single bytes, and each group can start with "0x". A value that starts with "AAAA" and
+ * has no digit 0-9 doesn't count, because that is valid base64 for a key that starts with zeros.
  */
 static bool looks_hexadecimal(const char *text)
 {
 	size_t digits = 0;
 
-	text += strspn(text, BLANKS);
-	if (text[0] == 'A' && !strpbrk(text, "0123456789"))
+	text += strspn(text, BLANKS "\"");
+	if (starts_with(text, "AAAA") && !strpbrk(text, "0123456789"))
 		return false;
 	while (*text != '\0') {
 		size_t len;
@@ -48,15 +49,20 @@ static bool looks_hexadecimal(const char *text)
 		if (len == 0)
 			return false;
 		digits += len;
-		text += len + strspn(text + len, BLANKS ":,");
+		text += len + strspn(text + len, len == 2 ? BLANKS "\":,-" : BLANKS "\":,");
 	}
 	return digits >= DIGITS_MIN;
 }
 
+/* The AWS CLI and jq print a string in quotes by default. */
 static bool looks_like_base64(const char *text)
 {
+	const char *quote = text[0] == '"' ? strrchr(text + 1, '"') : NULL;
 	struct bytes decoded = BYTES_INIT;
-	const bool is_base64 = bytes_from_base64(&decoded, text, strlen(text));
+	const bool is_base64 =
+	    quote && quote - text > DIGITS_MIN
+		? bytes_from_base64(&decoded, text + 1, (size_t)(quote - text - 1))
+		: bytes_from_base64(&decoded, text, strlen(text));
 
 	bytes_wipe(&decoded);
 	return is_base64;

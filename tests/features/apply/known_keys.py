@@ -186,7 +186,9 @@ class KnownKeyTest(ApplyTest):
         def key(name, fields):
             return cluster([secret_key("generic-secret", {"label": name, **fields})])
 
-        for name, text in ("hex", AES_KEY.hex()), ("colons", AES_KEY.hex(":")), ("base64", encode(AES_KEY) + "\n"):
+        for name, text in (("hex", AES_KEY.hex()), ("colons", AES_KEY.hex(":")), ("hyphens", AES_KEY.hex("-")),
+                           ("base64", encode(AES_KEY) + "\n"), ("quoted-hex", f'"{AES_KEY.hex()}"\n'),
+                           ("quoted-base64", f'"{encode(AES_KEY)}"\n')):
             with self.subTest(name):
                 self.estate.write(name, text)
                 refusal = self.run_apply([key(name, {"material-file": name})])
@@ -203,7 +205,8 @@ class KnownKeyTest(ApplyTest):
         for name, text in ("unpadded", encode(AES_KEY).rstrip("=")), ("url-safe", "-_" + encode(bytes(range(24)))[2:]):
             self.estate.write(name, text + "\n")
             self.assert_rejected(key(name, {"material-file": name}), "is a multiple of 4. If the text itself")
-        for name, text in ("phrase", "a secret, as text!"), ("words", "a-secret-that-has-many-words"):
+        for name, text in (("phrase", "a secret, as text!"), ("words", "a-secret-that-has-many-words"),
+                           ("uuid", "550e8400-e29b-41d4-a716-446655440000")):
             self.estate.write(name, text)
             self.apply(key(name, {"material-file": name}))
         self.apply(key("zeros", {"material": encode(bytes(24))}))
@@ -227,7 +230,8 @@ class KnownKeyTest(ApplyTest):
                 (secret_key("aes", {"material": bytes(range(16)).hex()}), "appears to be hexadecimal"),
                 *((secret_key("generic-secret", {"material": text}), "appears to be hexadecimal") for text in (
                     AES_KEY.hex(" ", 4), " " + AES_KEY.hex(" "), AES_KEY.hex("\n", 8), AES_KEY.hex("\t", 2) + "\f",
-                    " ".join(f"0x{byte:02x}" for byte in AES_KEY), "aa" * 20, AES_KEY[:8].hex())),
+                    " ".join(f"0x{byte:02x}" for byte in AES_KEY), "aa" * 20, AES_KEY[:8].hex(),
+                    AES_KEY.hex("-"), "AABBCCDDEEFF" * 4)),
                 (key_pair("ec", {"material": self.estate.read("ec.pem").decode()}), "path in 'material-file'"),
                 (secret_key("aes", {"material": ""}), "material: the key material is empty"),
                 (secret_key("aes", {"material": encode(AES_KEY + b"\n")}),
