@@ -640,7 +640,8 @@ class MissingWorkTest(DrillCase):
                                            ("exportPrivateKey", "ec -c 3", ":", True)):
             script = functions + f"""key=$(handle {key}); [ -n "$key" ] || exit 0
                 rm -f out*; kmu {command} -k $key -w $(handle wrapper) -out out; {then}; kmu deleteKey -k $key"""
-            report = estate.run("localhsm", "drill", "--only", "key-delete:1:throttled", "--", "bash", "-c", script).data
+            drill = "localhsm", "drill", "--only", "key-delete:1:throttled"
+            report = estate.run(*drill, "--", "bash", "-c", script).data
             self.assertEqual(report["passed"], passes, (key, report["summary"]))
 
     def test_key_that_is_deleted_without_being_wrapped_is_lost_although_its_export_is_unreadable(self):
