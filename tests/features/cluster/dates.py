@@ -100,6 +100,15 @@ class DatesTest(lab.LabTest):
             self.ask(f"clock advance --by {days}d", env=later)
             self.assertEqual(key in self.ask("kms list-keys --output text", env=later), exists)
 
+    def test_backups_expire_normally_after_an_old_snapshot_is_loaded(self):
+        later = self.wrong_clock(DAY)
+        self.ask("snapshot save fixture")
+        self.ask("snapshot load --replace fixture", env=later)
+        self.ask("clock advance --by 100d", env=later)
+        states = "cloudhsmv2 describe-backups --query Backups[].BackupState --output text"
+        self.assertIn("PENDING_DELETION", self.ask(states, env=later))
+        self.assertEqual(self.estate.run("localhsm", "status", env=later).data["in-progress"], [])
+
 
 if __name__ == "__main__":
     lab.main()
