@@ -272,6 +272,20 @@ size_t change_log_choose_user(const struct change_log *log, const char *username
 	return change_log_oldest(log, current ? current : find_newest(changes, count, holders));
 }
 
+size_t change_log_choose_setting(
+    const struct change_log *log, const char *username, int opcode, uint32_t holders, size_t best)
+{
+	size_t count = 0, i = 0;
+	const struct logged_change *changes = find_changes(log, username, 0, &count);
+
+	while (i < count && !is_among(changes[i].opcode, CREATIONS | AUDIT_BIT(opcode)))
+		i++;
+	if (i == count || changes[i].opcode != opcode || !(changes[i].absent & MEMBER_BIT(best)) ||
+	    !(changes[i].logged_by & holders))
+		return best;
+	return change_log_oldest(log, changes[i].logged_by & holders);
+}
+
 static int by_handle(const void *handle, const void *event)
 {
 	return COMPARE(*(const uint64_t *)handle, ((const struct audit_word *)event)->handle);
@@ -319,6 +333,28 @@ size_t change_log_choose_key(const struct change_log *log, const struct audit_wo
 	 */
 	current = members_prefer(current, ~log->missed_deletion);
 	return change_log_oldest(log, current ? find_newest(changes, count, current) : newest);
+}
+
+bool change_log_key_is_behind(const struct change_log *log, uint64_t handle, int opcode,
+    size_t best, size_t other, size_t differences)
+{
+	size_t count = 0, explained = 0;
+	const struct logged_change *changes = find_changes(log, "", handle, &count);
+	bool has_missed = false;
+
+	/* A missed deletion of a user explains any number of shares. */
+	if (opcode == AUDIT_SHARE_OBJECT && (log->missed_deletion & MEMBER_BIT(other)))
+		return false;
+	for (size_t i = 0; i < count; i++) {
+		const bool is_absent = (changes[i].absent & MEMBER_BIT(best)) != 0;
+		const bool other_has = (changes[i].logged_by & MEMBER_BIT(other)) != 0;
+
+		if (changes[i].opcode != opcode)
+			continue;
+		has_missed |= is_absent && other_has;
+		explained += !is_absent && !other_has;
+	}
+	return has_missed && differences > explained;
 }
 
 bool change_log_user_was_deleted(const struct change_log *log, const char *username)

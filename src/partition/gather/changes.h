@@ -58,6 +58,19 @@ void change_log_done(struct change_log *log);
 size_t change_log_choose_user(const struct change_log *log, const char *username, uint32_t holders);
 size_t change_log_choose_key(const struct change_log *log, const struct audit_words *lifecycle,
     uint64_t handle, uint32_t holders);
+/*
+ * Returns 'best', unless that HSM missed a user's newest change with 'opcode'. In that case, this
+ * function returns the index of an HSM in 'holders' that logged the change.
+ */
+size_t change_log_choose_setting(
+    const struct change_log *log, const char *username, int opcode, uint32_t holders, size_t best);
+/*
+ * Returns true if the HSM 'best' must lack a change to a key that the HSM 'other' has. Each request
+ * with 'opcode' changes one attribute or one shared user, and 'differences' is the number of those
+ * in which the two HSMs differ.
+ */
+bool change_log_key_is_behind(const struct change_log *log, uint64_t handle, int opcode,
+    size_t best, size_t other, size_t differences);
 /* Returns the index of the HSM in 'hsms' that joined the cluster first. */
 size_t change_log_oldest(const struct change_log *log, uint32_t hsms);
 /* Returns true if a user with this name was deleted, and none was created afterward. */

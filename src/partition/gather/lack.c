@@ -7,6 +7,7 @@
 
 #include "base/error.h"
 #include "base/guess.h"
+#include "localhsm/key-difference.h"
 #include "partition/gather/gather.h"
 #include "partition/merged/merged.h"
 #include "partition/private.h"
@@ -34,14 +35,20 @@ static int add(const struct survey *survey, size_t member, enum lack_kind kind, 
 		   : error_raise(err, ERR_MEMORY);
 }
 
-static int compare_user(const struct survey *survey, size_t member, const struct user_row *own,
-    const struct user_row *last, struct error *err)
+/* A user's password and registration change separately, so each has its own newest version. */
+static int compare_user(const struct survey *survey, size_t member, const struct user_row *rows,
+    uint32_t holders, size_t best, struct error *err)
 {
+	const struct user_row *own = &rows[member];
+	const size_t password =
+	    change_log_choose_setting(survey->log, own->name, AUDIT_CHANGE_PSWD, holders, best);
+	const size_t registration = change_log_choose_setting(
+	    survey->log, own->name, AUDIT_REGISTER_PUBLIC_KEY, holders, best);
 	int rc = 0;
 
-	if (!partition_same_password(own, last))
+	if (!partition_same_password(own, &rows[password]))
 		rc = add(survey, member, LACK_PASSWORD, 0, own->name, err);
-	if (rc == 0 && !partition_user_same_registration(own, last))
+	if (rc == 0 && !partition_user_same_registration(own, &rows[registration]))
 		rc = add(survey, member, LACK_REGISTRATION, 0, own->name, err);
 	return rc;
 }
@@ -55,7 +62,7 @@ static int survey_user(
 	struct user_row rows[CLUSTER_HSMS_MAX];
 	bool has[CLUSTER_HSMS_MAX] = {false};
 	uint32_t holders = 0;
-	const struct user_row *last;
+	size_t best;
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && i < survey->count; i++) {
@@ -63,16 +70,16 @@ static int survey_user(
 		    &rows[i], &has[i], err);
 		holders |= has[i] ? MEMBER_BIT(i) : 0;
 	}
-	last = &rows[change_log_choose_user(survey->log, name, holders)];
+	best = change_log_choose_user(survey->log, name, holders);
 	for (size_t i = 0; rc == 0 && is_deleted && i < survey->count; i++) {
 		if (has[i])
 			rc = add(survey, i, LACK_USER_DELETION, 0, name, err);
 	}
 	for (size_t i = 0; rc == 0 && !is_deleted && i < survey->count; i++) {
-		if (!has[i] || rows[i].role != last->role)
+		if (!has[i] || rows[i].role != rows[best].role)
 			rc = add(survey, i, LACK_USER, 0, name, err);
 		else
-			rc = compare_user(survey, i, &rows[i], last, err);
+			rc = compare_user(survey, i, rows, holders, best, err);
 		if (rc == 0 && has[i] && user->lock_differs && partition_user_is_locked(&rows[i]))
 			rc = add(survey, i, LACK_UNLOCKED, 0, name, err);
 	}
@@ -129,6 +136,45 @@ static int choose_key(struct change_log *log, const struct audit_words *events, 
 	return rc;
 }
 
+static size_t count_unshared(const struct key_object *key, const struct key_object *other)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < key->view.n_sharees; i++)
+		count += !key_object_is_shared_with(other, key->view.sharees[i].username);
+	return count;
+}
+
+/* Sets *is_behind if even the best version of a key lacks a change that another HSM has. */
+static int check_best_key(const struct change_log *log, uint64_t handle, uint32_t holders,
+    size_t best, bool *is_behind, struct error *err)
+{
+	struct key_object key, other;
+	int rc = partition_token_key_load(&log->members[best], handle, &key, err);
+
+	if (rc != 0)
+		return rc;
+	for (size_t i = 0; !*is_behind && i < log->count; i++) {
+		size_t attributes, shares;
+
+		if (i == best || !(holders & MEMBER_BIT(i)))
+			continue;
+		rc = partition_token_key_load(&log->members[i], handle, &other, err);
+		if (rc != 0)
+			break;
+		attributes =
+		    (size_t)__builtin_popcountll(key_view_differences(&key.view, &other.view));
+		shares = count_unshared(&key, &other) + count_unshared(&other, &key);
+		*is_behind =
+		    change_log_key_is_behind(
+			log, handle, AUDIT_MODIFY_OBJECT, best, i, attributes) ||
+		    change_log_key_is_behind(log, handle, AUDIT_SHARE_OBJECT, best, i, shares);
+		key_object_done(&other);
+	}
+	key_object_done(&key);
+	return rc;
+}
+
 static int survey_key(const struct survey *survey, const struct merged_key *key,
     const struct audit_words *events, struct error *err)
 {
@@ -136,7 +182,7 @@ static int survey_key(const struct survey *survey, const struct merged_key *key,
 	const bool is_deleted =
 	    key->holders < survey->count && gathering_was_deleted(events, NULL, key->handle);
 	struct key_row rows[CLUSTER_HSMS_MAX];
-	bool has[CLUSTER_HSMS_MAX] = {false};
+	bool has[CLUSTER_HSMS_MAX] = {false}, are_all_behind = false;
 	size_t last = key->first;
 	uint32_t holders = 0;
 	int rc = 0;
@@ -148,14 +194,16 @@ static int survey_key(const struct survey *survey, const struct merged_key *key,
 	}
 	if (rc == 0 && key->differs)
 		rc = choose_key(survey->log, events, key->handle, holders, &last, err);
+	if (rc == 0 && key->differs)
+		rc = check_best_key(survey->log, key->handle, holders, last, &are_all_behind, err);
 	for (size_t i = 0; rc == 0 && is_deleted && i < survey->count; i++) {
 		if (has[i])
 			rc = add(survey, i, LACK_KEY_DELETION, key->handle, rows[i].label, err);
 	}
 	for (size_t i = 0; rc == 0 && !is_deleted && i < survey->count; i++) {
-		bool same = has[i];
+		bool same = has[i] && !are_all_behind;
 
-		if (has[i] && key->differs)
+		if (same && key->differs)
 			rc = partition_inspect_same_key(
 			    &members[i], &members[last], key->handle, &same, err);
 		if (rc == 0 && !same)

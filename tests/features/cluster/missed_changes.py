@@ -321,11 +321,51 @@ class CopyTest(MissedChangeTest):
     def test_deleted_hsm_leaves_its_own_backup_if_every_hsm_missed_a_change(self):
         self.miss(self.first, create("alice"))
         self.miss(self.second, create("bob"))
-        self.estate.lab_command("cloudhsmv2", "delete-hsm", *self.source, "--hsm-id", self.second)
+        restored = self.restore_deleted(self.second)
         self.assertIn(f"is a copy of {self.second}, and is missing the user bob", self.estate.log())
-        restored = self.estate.lab_command("up", "--source-backup-id", self.last_backup()).data["cluster-id"]
-        names = {user["username"] for user in self.estate.ask("user", "list", "--cluster-id", restored)["users"]}
+        names = {user["username"] for user in self.estate.ask("user", "list", *restored)["users"]}
         self.assertEqual(names & {"alice", "bob"}, {"alice"})
+
+    def restore_deleted(self, hsm):
+        """Deletes an HSM, restores its backup, and returns the option that selects the new cluster."""
+        self.estate.lab_command("cloudhsmv2", "delete-hsm", *self.source, "--hsm-id", hsm)
+        restored = self.estate.lab_command("up", "--source-backup-id", self.last_backup())
+        return "--cluster-id", restored.data["cluster-id"]
+
+    def test_deleted_hsm_leaves_its_own_backup_if_each_hsm_missed_a_change_to_one_key(self):
+        which = "--filter", "attr.label=key"
+        encrypt, decrypt = (("key", "set-attribute", *which, "--name", name, "--value", "false")
+                            for name in ("encrypt", "decrypt"))
+        bob, carol = (("key", "share", *which, "--username", name, "--role", USER_ROLE) for name in ("bob", "carol"))
+        # The first HSM gets the earlier change, and the second HSM gets the later change. If the earlier change is
+        # repeated, the second HSM has missed nothing, so the backup copies that HSM.
+        for earlier, is_repeated, later, expected in (
+                (encrypt, False, decrypt, (False, True, [])), (encrypt, True, decrypt, (False, False, [])),
+                (encrypt, False, bob, (False, True, [])), (bob, False, encrypt, (True, True, ["bob"])),
+                (bob, False, carol, (True, True, ["bob"])), (bob, True, carol, (True, True, ["bob", "carol"]))):
+            with self.subTest(earlier=earlier, is_repeated=is_repeated, later=later):
+                self.setUp()
+                self.estate.make_users("alice", "bob", "carol")
+                self.estate.ask(*AES, "key", "--attributes", "encrypt=true", "decrypt=true", as_user=ALICE)
+                self.miss(self.second, earlier, as_user=ALICE)
+                if is_repeated:
+                    self.estate.ask(*earlier, as_user=ALICE)
+                self.miss(self.first, later, as_user=ALICE)
+                key, = self.estate.ask("key", "list", "--verbose", *self.restore_deleted(self.first),
+                                       as_user=ALICE)["matched_keys"]
+                shared = sorted(user["username"] for user in key["key-info"]["shared-users"])
+                self.assertEqual((key["attributes"]["encrypt"], key["attributes"]["decrypt"], shared), expected)
+
+    def test_deleted_hsm_leaves_its_own_backup_if_each_hsm_missed_a_change_to_one_user(self):
+        self.estate.make_users("alice")
+        self.lose(self.second)
+        with Member(self.estate, "admin") as admin:
+            admin.enter().register()
+        self.find()
+        self.miss(self.first, set_password("admin", "admin", password="N3w-Passw0rd"))
+        restored = self.restore_deleted(self.first)
+        self.assertIn(f"is a copy of {self.first}, and is missing the latest password", self.estate.log())
+        self.estate.ask(*create("bob"), *restored, as_user=ADMIN)
 
     def test_replication_overrides_a_deletion_that_reached_only_one_hsm(self):
         self.estate.make_users("alice", "bob")
@@ -371,7 +411,7 @@ class CopyTest(MissedChangeTest):
                 self.assertEqual(key["key-info"]["cluster-coverage"], expected)
 
     def test_each_command_of_cloudhsm_mgmt_util_is_one_change(self):
-        for is_global, expected in (True, ("two", False)), (False, ("two", True)):
+        for is_global, expected in (True, ("two", False)), (False, ("one", False)):
             with self.subTest(is_global=is_global):
                 self.setUp()
                 self.estate.make_users("alice")
