@@ -342,17 +342,13 @@ bool change_log_key_is_behind(const struct change_log *log, uint64_t handle, int
 	const struct logged_change *changes = find_changes(log, "", handle, &count);
 	bool has_missed = false;
 
-	/* A missed deletion of a user explains any number of shares. */
-	if (opcode == AUDIT_SHARE_OBJECT && (log->missed_deletion & MEMBER_BIT(other)))
-		return false;
 	for (size_t i = 0; i < count; i++) {
-		const bool is_absent = (changes[i].absent & MEMBER_BIT(best)) != 0;
-		const bool other_has = (changes[i].logged_by & MEMBER_BIT(other)) != 0;
-
 		if (changes[i].opcode != opcode)
 			continue;
-		has_missed |= is_absent && other_has;
-		explained += !is_absent && !other_has;
+		if (changes[i].logged_by & MEMBER_BIT(other))
+			has_missed |= (changes[i].absent & MEMBER_BIT(best)) != 0;
+		else
+			explained++;
 	}
 	return has_missed && differences > explained;
 }

@@ -65,9 +65,9 @@ size_t change_log_choose_key(const struct change_log *log, const struct audit_wo
 size_t change_log_choose_setting(
     const struct change_log *log, const char *username, int opcode, uint32_t holders, size_t best);
 /*
- * Returns true if the HSM 'best' must lack a change to a key that the HSM 'other' has. Each request
- * with 'opcode' changes one attribute or one shared user, and 'differences' is the number of those
- * in which the two HSMs differ.
+ * Returns true if the logs prove that the HSM 'best' lacks a change to a key that the HSM 'other'
+ * has. 'differences' is the number of attributes or shared users that differ between the two HSMs.
+ * Each request with 'opcode' changes one of them.
  */
 bool change_log_key_is_behind(const struct change_log *log, uint64_t handle, int opcode,
     size_t best, size_t other, size_t differences);

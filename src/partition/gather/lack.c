@@ -35,15 +35,20 @@ static int add(const struct survey *survey, size_t member, enum lack_kind kind, 
 		   : error_raise(err, ERR_MEMORY);
 }
 
-/* A user's password and registration change separately, so each has its own newest version. */
+/*
+ * A user's newest password and newest registration can be on different HSMs. However, enabling MFA
+ * registers the quorum key too, and is logged as a password change.
+ */
 static int compare_user(const struct survey *survey, size_t member, const struct user_row *rows,
     uint32_t holders, size_t best, struct error *err)
 {
 	const struct user_row *own = &rows[member];
 	const size_t password =
 	    change_log_choose_setting(survey->log, own->name, AUDIT_CHANGE_PSWD, holders, best);
-	const size_t registration = change_log_choose_setting(
-	    survey->log, own->name, AUDIT_REGISTER_PUBLIC_KEY, holders, best);
+	const size_t registration = rows[best].mfa && rows[best].quorum
+					? best
+					: change_log_choose_setting(survey->log, own->name,
+					      AUDIT_REGISTER_PUBLIC_KEY, holders, best);
 	int rc = 0;
 
 	if (!partition_same_password(own, &rows[password]))
@@ -136,12 +141,21 @@ static int choose_key(struct change_log *log, const struct audit_words *events, 
 	return rc;
 }
 
-static size_t count_unshared(const struct key_object *key, const struct key_object *other)
+/*
+ * Counts the users with whom 'key' is shared, but 'other' is not. Deleted users don't count,
+ * because a deletion removes their shares without a log entry.
+ */
+static size_t count_extra_shares(
+    const struct change_log *log, const struct key_object *key, const struct key_object *other)
 {
 	size_t count = 0;
 
-	for (size_t i = 0; i < key->view.n_sharees; i++)
-		count += !key_object_is_shared_with(other, key->view.sharees[i].username);
+	for (size_t i = 0; i < key->view.n_sharees; i++) {
+		const char *name = key->view.sharees[i].username;
+
+		count += !key_object_is_shared_with(other, name) &&
+			 !change_log_user_was_deleted(log, name);
+	}
 	return count;
 }
 
@@ -164,7 +178,8 @@ static int check_best_key(const struct change_log *log, uint64_t handle, uint32_
 			break;
 		attributes =
 		    (size_t)__builtin_popcountll(key_view_differences(&key.view, &other.view));
-		shares = count_unshared(&key, &other) + count_unshared(&other, &key);
+		shares =
+		    count_extra_shares(log, &key, &other) + count_extra_shares(log, &other, &key);
 		*is_behind =
 		    change_log_key_is_behind(
 			log, handle, AUDIT_MODIFY_OBJECT, best, i, attributes) ||

@@ -337,6 +337,7 @@ class CopyTest(MissedChangeTest):
         encrypt, decrypt = (("key", "set-attribute", *which, "--name", name, "--value", "false")
                             for name in ("encrypt", "decrypt"))
         bob, carol = (("key", "share", *which, "--username", name, "--role", USER_ROLE) for name in ("bob", "carol"))
+        delete_dave = "user", "delete", "--username", "dave", "--role", USER_ROLE
         # The first HSM gets the earlier change, and the second HSM gets the later change. If the earlier change is
         # repeated, the second HSM has missed nothing, so the backup copies that HSM.
         for earlier, is_repeated, later, expected in (
@@ -345,7 +346,10 @@ class CopyTest(MissedChangeTest):
                 (bob, False, carol, (True, True, ["bob"])), (bob, True, carol, (True, True, ["bob", "carol"]))):
             with self.subTest(earlier=earlier, is_repeated=is_repeated, later=later):
                 self.setUp()
-                self.estate.make_users("alice", "bob", "carol")
+                self.estate.make_users("alice", "bob", "carol", "dave")
+                # A repaired deletion of an unrelated user must make no difference.
+                self.miss(self.second, delete_dave)
+                self.estate.ask(*delete_dave, as_user=ADMIN)
                 self.estate.ask(*AES, "key", "--attributes", "encrypt=true", "decrypt=true", as_user=ALICE)
                 self.miss(self.second, earlier, as_user=ALICE)
                 if is_repeated:
@@ -357,7 +361,6 @@ class CopyTest(MissedChangeTest):
                 self.assertEqual((key["attributes"]["encrypt"], key["attributes"]["decrypt"], shared), expected)
 
     def test_deleted_hsm_leaves_its_own_backup_if_each_hsm_missed_a_change_to_one_user(self):
-        self.estate.make_users("alice")
         self.lose(self.second)
         with Member(self.estate, "admin") as admin:
             admin.enter().register()
@@ -366,6 +369,33 @@ class CopyTest(MissedChangeTest):
         restored = self.restore_deleted(self.first)
         self.assertIn(f"is a copy of {self.first}, and is missing the latest password", self.estate.log())
         self.estate.ask(*create("bob"), *restored, as_user=ADMIN)
+
+    def test_enabling_mfa_makes_up_for_a_missed_quorum_registration(self):
+        self.estate.make_users("alice")
+        self.lose(self.second)
+        with Member(self.estate, "alice", USER_ROLE) as alice:
+            alice.enter().register()
+        self.find()
+        self.lose(self.first)
+        with Member(self.estate, "alice", USER_ROLE) as alice:
+            self.assertEqual(alice.enter().change_mfa(alice.pair)["error_code"], 0)
+        self.find()
+        users = self.estate.ask("user", "list", *self.restore_deleted(self.first))["users"]
+        self.assertEqual([user["username"] for user in users if user["mfa"]], ["alice"])
+
+    def test_hsm_that_received_its_missed_changes_by_synchronization_is_complete(self):
+        self.estate.make_users("alice")
+        third = self.add_hsm()
+        encrypt, decrypt, derive = (("key", "set-attribute", "--filter", "attr.label=key", "--name", name,
+                                     "--value", "true") for name in ("encrypt", "decrypt", "derive"))
+        self.miss(self.second, (*AES, "key"), encrypt, as_user=ALICE)
+        self.lose(third)
+        self.miss(self.second, decrypt, as_user=ALICE)
+        self.estate.lab_command("clock", "advance", "--by", "1h")
+        self.lose(third)
+        self.miss(self.first, derive, as_user=ALICE)
+        key, = self.estate.ask("key", "list", "--verbose", *self.restore_deleted(third), as_user=ALICE)["matched_keys"]
+        self.assertEqual([key["attributes"][name] for name in ("encrypt", "decrypt", "derive")], [True] * 3)
 
     def test_replication_overrides_a_deletion_that_reached_only_one_hsm(self):
         self.estate.make_users("alice", "bob")
