@@ -693,6 +693,10 @@ class WaitsTest(DrillCase):
         trial = self.trial(f"""localhsm kms rotate-key-on-demand --key-id {key} &&
             localhsm kms list-key-rotations --key-id {key} | grep -q ON_DEMAND""", "waits", status=1)
         self.assertEqual((trial["reason"], trial["pending"].split(":")[0]), ("missing-wait", "RotateKeyOnDemand"))
+        self.trial(f"""localhsm kms rotate-key-on-demand --key-id {key} &&
+            while localhsm kms get-key-rotation-status --key-id {key} | grep -q OnDemandRotationStartDate; do
+                sleep 1
+            done && localhsm kms list-key-rotations --key-id {key} | grep -q ON_DEMAND""", "waits", status=0)
 
     def test_unset_lag_applies_only_to_the_waits_unless_the_script_resets_the_estate(self):
         self.estate.lab_command("destroy", "--yes")
