@@ -54,7 +54,7 @@ static bool looks_hexadecimal(const char *text)
 	return digits >= DIGITS_MIN;
 }
 
-/* The AWS CLI and jq print a string in quotes by default. */
+/* Ignores enclosing quotes, because the AWS CLI and jq print them by default. */
 static bool looks_like_base64(const char *text)
 {
 	const char *quote = text[0] == '"' ? strrchr(text + 1, '"') : NULL;

@@ -107,7 +107,10 @@ static void add_mtls_options(struct doctor *doctor, const struct config *model, 
 		    "--client-key-hsm-tls-file", key);
 }
 
-/* Adds a step for each working cluster of the model, and returns false if there is none. */
+/*
+ * Adds a step for each working cluster in 'model', which is another program's configuration.
+ * Returns false if there is no such cluster.
+ */
 static bool copy_clusters(
     struct doctor *doctor, const struct component *library, const struct config *model)
 {

@@ -321,7 +321,10 @@ static const char *explain_line(const struct setup *setup, size_t number, const 
 	return has_landlock ? explain_landlock_error(setup, number, line) : NULL;
 }
 
-/* Go's messages end with the system's text in lowercase, and Node.js's messages have the code. */
+/*
+ * Returns true if a line quotes the system's error for EACCES. Go's messages end with that text in
+ * lowercase, and Node.js's messages have the code.
+ */
 static bool quotes_denial(const char *line)
 {
 	return strstr(line, "Permission denied") || strstr(line, "EACCES: ") ||
