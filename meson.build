@@ -3,7 +3,8 @@ project('localhsm', 'c',
   license: 'Apache-2.0',
   meson_version: '>=0.61.0',
   default_options: [
-    'c_std=c11',
+    # This is C23. Meson knows the name 'c23' only from version 1.4, which is newer than Debian 12's.
+    'c_std=c2x',
     'warning_level=3',
     'buildtype=debugoptimized',
     'b_pie=true',
@@ -11,6 +12,20 @@ project('localhsm', 'c',
   ])
 
 cc = meson.get_compiler('c')
+# Clang is for distributions that don't package GCC 16, and for the fuzzers. scripts/deps reads these two versions.
+compiler_versions = {
+  'gcc': '>=16',
+  'clang': '>=19',
+}
+if not cc.version().version_compare(compiler_versions.get(cc.get_id(), '>=0'))
+  error(('localhsm needs GCC 16 or Clang 19, or a later version, but the compiler is @0@ @1@. Delete the build ' +
+    'directory, and run: sh scripts/deps build && CC=$(sh scripts/deps --cc) meson setup build').format(
+    cc.get_id(), cc.version()))
+endif
+if get_option('c_std') not in ['c2x', 'c23', 'gnu2x', 'gnu23']
+  error('localhsm is written in C23, but the build directory has c_std=@0@. Delete the directory, and set it up again.'.format(
+    get_option('c_std')))
+endif
 
 add_project_arguments('-D_GNU_SOURCE', '-D_FILE_OFFSET_BITS=64', language: 'c')
 # Hide symbols by default, so that our shared libraries export only the functions that are marked EXPORTED.
@@ -21,7 +36,9 @@ add_project_arguments(cc.get_supported_arguments(
     '-Wpointer-arith', '-Wwrite-strings', '-Wswitch-enum', '-Wnull-dereference',
     '-Wimplicit-fallthrough', '-Wunused-result', '-Wno-missing-field-initializers',
     '-fstack-protector-strong', '-fstack-clash-protection', '-fcf-protection',
-    '-ftrivial-auto-var-init=zero', '-fno-strict-aliasing'),
+    '-ftrivial-auto-var-init=zero', '-fno-strict-aliasing',
+    # Without this option, GCC's {0} clears only the first member of a union.
+    '-fzero-init-padding-bits=all'),
   language: 'c')
 
 # Enable _FORTIFY_SOURCE only in optimized builds, because the C library warns about it otherwise. If the packager

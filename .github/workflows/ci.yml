@@ -37,7 +37,8 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        image: ['debian:12', 'debian:13']
+        # The image gcc:16 is based on Debian. The other two have no GCC 16, so they build with Clang.
+        image: ['gcc:16', 'debian:12', 'debian:13']
     runs-on: ubuntu-24.04
     container:
       image: ${{ matrix.image }}
@@ -61,8 +62,8 @@ jobs:
         parts: [gcc thorough static, exhaustive, postgres, browser, sanitize, tsan]
     runs-on: ubuntu-24.04
     container:
-      # The formatting check needs Debian 12's version of clang-format.
-      image: debian:12
+      # The formatting check needs Debian 12's version of clang-format, and the part 'tsan' needs GCC.
+      image: ${{ matrix.parts == 'tsan' && 'gcc:16' || 'debian:12' }}
       options: --privileged --init
       volumes: [/tmp]
     timeout-minutes: 90

@@ -11,7 +11,7 @@ import sys
 
 import tree
 
-STANDARD = ["-std=c11", "-D_GNU_SOURCE", "-Wall", "-Wextra", "-Werror", "-fsyntax-only", "-x", "c"]
+STANDARD = ["-std=c23", "-D_GNU_SOURCE", "-Wall", "-Wextra", "-Werror", "-fsyntax-only", "-x", "c"]
 PACKAGES = {"libraries/pkcs11": "p11-kit-1", "src/store/postgres": "libpq"}
 
 

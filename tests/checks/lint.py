@@ -20,13 +20,12 @@ CPPCHECK = ["cppcheck", "--quiet", "--std=c11", "--language=c", "--inline-suppr"
             "--enable=warning,performance,portability", "--error-exitcode=1",
             '-DLOCALHSM_VERSION="0"', '-DSDK_VERSION="0"',
             "--suppressions-list=tests/checks/cppcheck-suppressions.txt"]
-TIDY = ["clang-tidy", "--quiet",
+TIDY = ["clang-tidy-22", "--quiet",
         # It turns snprintf and fprintf into macros, which hide them from the checks.
         "--extra-arg=-U_FORTIFY_SOURCE",
         # Otherwise it prints the number of warnings in system headers.
         "--extra-arg=-fno-caret-diagnostics",
-        # clang 14 refuses the build's value unless it is given another option, too.
-        "--extra-arg=-ftrivial-auto-var-init=uninitialized", "--extra-arg=-Wno-unknown-warning-option"]
+        "--extra-arg=-Wno-unknown-warning-option"]
 # A fifteenth of the analyzer's usual steps for each function, which takes a quarter of the time.
 SHORT_ANALYSIS = [f"--extra-arg={word}" for word in ("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=15000")]
 # The linters spend much of their time on allocating memory. Turn off the filling of memory that Meson requests for
@@ -72,11 +71,9 @@ def clang_format(_build):
 def clang_tidy(build):
     with open(os.path.join(build, "compile_commands.json"), encoding="utf-8") as file:
         compiled = {os.path.realpath(os.path.join(entry["directory"], entry["file"])) for entry in json.load(file)}
-    # Version 19 takes the function names of cert-err33-c for prefixes: `time` matches timer_delete.
-    workaround = ["--checks=-cert-err33-c"] if major_version("clang-tidy") == 19 else []
     paths = [path for path in newer(".c") if os.path.join(tree.ROOT, path) in compiled]
     depth = [] if os.environ.get("LOCALHSM_TEST_FULL_SIZE") == "1" else SHORT_ANALYSIS
-    return [*TIDY, *workaround, *depth, "-p", build], paths
+    return [*TIDY, *depth, "-p", build], paths
 
 
 def cppcheck(build):

@@ -69,8 +69,33 @@ tool apt-get "[ \"\$2\" != install ] || $(command -v cp) '$lab/new'/* '$lab/bin'
 says 0 'Installing: meson ninja-build libssl-dev libsqlite3-dev'
 says 0 ''
 
-# scripts/deps must disable the services that it installs, even if installation fails, and no other services.
+# compiler NAME MACRO VERSION: creates a mock compiler, whose preprocessor reports only this version.
+compiler() {
+	tool "$1" "PATH='$PATH' exec gcc -undef -D$2=$3 \"\$@\""
+}
+
+# A compiler that is too old is replaced by GCC 16 if apt-get knows that package, and by Clang otherwise.
 ln -s "$(command -v grep)" "$lab/bin/"
+compiler gcc __GNUC__ 15
+compiler clang __clang_major__ 18
+says 1 'Installing: clang-19' 'the compiler has to be GCC 16, Clang 19, or newer'
+tool apt-cache "echo 'Package: gcc-16'"
+says 1 'Installing: gcc-16'
+rm "$lab/bin/apt-cache"
+groups=(--cc)
+says 1 "run 'sh scripts/deps build'"
+compiler clang-19 __clang_major__ 19
+says 0 ''
+[ "$(<"$lab/out")" = "$lab/bin/clang-19" ]
+
+# GCC 16 is preferred, even if an older GCC precedes it in PATH.
+mkdir "$lab/later"
+compiler ../later/gcc __GNUC__ 16
+[ "$(PATH=$lab/bin:$lab/later sh "$tree/scripts/deps" --cc)" = "$lab/later/gcc" ]
+tool gcc
+groups=(build)
+
+# scripts/deps must disable the services that it installs, even if installation fails, and no other services.
 mkdir "$lab/installed"
 # shellcheck disable=SC2016
 tool dpkg-query "[ -e '$lab/installed/'"'"$4" ] && echo installed'
@@ -125,14 +150,14 @@ esac
 	[ ! -f "$lab/new/\$word" ] || $(type -P cp) "$lab/new/\$word" '$lab/bin'
 done
 END
-for name in cppcheck esbuild flake8 mypy shellcheck clang-format clang-tidy jq; do
+for name in cppcheck esbuild flake8 mypy shellcheck clang-format clang-tidy-22 jq; do
 	cp "$lab/new/meson" "$lab/new/$name"
 done
 
 # An unavailable optional package doesn't stop the others from being installed, and is reported on standard output.
 groups=(demo static)
 printf '%s\n' esbuild mypy >"$lab/unavailable"
-says 0 'Installing: jq clang-format clang-tidy cppcheck flake8 shellcheck'
+says 0 'Installing: jq clang-format clang-tidy-22 cppcheck flake8 shellcheck'
 diff - "$lab/out" <<-'END'
 	esbuild is missing or too old
 	mypy is missing or too old

@@ -30,7 +30,7 @@ def preprocessed():
     for path, entry in entries.items():
         words = shlex.split(entry["command"])
         options = [word for word in words if word.startswith(("-I", "-iquote", "-D", "-std"))]
-        yield subprocess.check_output(["cc", "-E", "-P", *options, path], cwd=lab.BUILD, encoding="utf-8")
+        yield subprocess.check_output([words[0], "-E", "-P", *options, path], cwd=lab.BUILD, encoding="utf-8")
 
 
 def statements():

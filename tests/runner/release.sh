@@ -60,14 +60,14 @@ run_seeds() (
 
 # Tests a build that doesn't link the cache in tests/runner/share-crypto.c. Release builds don't link it either.
 run_own_crypto() {
-	build own-crypto gcc "${LOCALHSM_OPTIMIZATION:-0}" -Dshare-crypto=false && check_default own-crypto
+	build own-crypto "$default_compiler" "${LOCALHSM_OPTIMIZATION:-0}" -Dshare-crypto=false && check_default own-crypto
 }
 
 # Measures the coverage of the default tests and of the suite 'postgres'. Some tests run programs as other users, so the
 # files of counters are created in advance, and are world-writable.
 run_coverage() (
 	timeout_multiplier=15
-	build coverage gcc 0 -Db_coverage=true || return
+	build coverage "$default_compiler" 0 -Db_coverage=true || return
 	find "$builds/coverage" -name '*.gcno' | while read -r notes; do
 		install -m 0666 /dev/null "${notes%.gcno}.gcda"
 	done
@@ -79,9 +79,11 @@ run_coverage() (
 # report_coverage DIRECTORY: lists the lines that didn't run in DIRECTORY/lines.txt, and prints a table by directory.
 report_coverage() (
 	cd "$root" || return
+	# Each version of GCC has its own gcov, in the same directory.
+	gcov=${default_compiler%gcc*}gcov${default_compiler##*gcc}
 	# gcov reports a negative count for a few branches, and gcovr treats such a count as a parse error.
-	gcovr --gcov-ignore-parse-errors -j "$jobs" --filter '(src|cli|commands|libraries)/' --txt "$1/lines.txt" \
-		--json-summary "$1/summary.json" "$1" &&
+	gcovr --gcov-executable "$gcov" --gcov-ignore-parse-errors -j "$jobs" --filter '(src|cli|commands|libraries)/' \
+		--txt "$1/lines.txt" --json-summary "$1/summary.json" "$1" &&
 		jq --raw-output --from-file tests/runner/coverage-table.jq "$1/summary.json"
 )
 

@@ -94,7 +94,7 @@ bool api_kms_next_import(const struct key_spec *material, struct kms_import *imp
 	    [KMS_KEY_AGREEMENT] = 1U << ATTR_DERIVE,
 	};
 
-	while (import->next < KMS_SPECS * KMS_USAGES) {
+	while (import->next < (size_t)KMS_SPECS * KMS_USAGES) {
 		const enum kms_spec spec = (enum kms_spec)(import->next / KMS_USAGES);
 		const enum kms_usage usage = (enum kms_usage)(import->next++ % KMS_USAGES);
 

@@ -436,7 +436,7 @@ static size_t rank_of(const struct check_finding *finding)
 int check_sort(struct check_report *report, struct error *err)
 {
 	struct check_finding *sorted = calloc(report->n_findings + 1, sizeof(*sorted));
-	size_t starts[SEVERITIES * RULE_COUNT + 1] = {0};
+	size_t starts[(size_t)SEVERITIES * RULE_COUNT + 1] = {0};
 
 	if (!sorted)
 		return error_raise(err, ERR_MEMORY);

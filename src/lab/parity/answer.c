@@ -50,7 +50,7 @@ static bool read_json(struct response *response, const char *out, const char *er
 		if (response->tree)
 			break;
 	}
-	if (!response->tree)
+	if (!at || !response->tree)
 		return false;
 	/* Remove the "error" field, which localhsm adds only if LOCALHSM_ERROR_DETAIL is set. */
 	json_remove(response->tree, "error");

@@ -55,7 +55,7 @@ static const struct guess_scope {
 	/* True if the guess describes a successful command's output, so a rejection is no evidence.
 	 */
 	bool is_about_output;
-} scopes[GUESS_COUNT + LENIENCY_COUNT] = {
+} scopes[(size_t)GUESS_COUNT + LENIENCY_COUNT] = {
     [GUESS_EXPIRED_TOKEN] = {.wording = true},
     [GUESS_UNKNOWN_TOKEN] = {.wording = true},
     [GUESS_NO_KEY_MATCHES] = {.wording = true},
