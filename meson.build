@@ -138,11 +138,6 @@ endif
 crypto_sharer = not get_option('share-crypto') ? [] : static_library('share-crypto', 'tests/runner/share-crypto.c',
   dependencies: openssl)
 
-# embed.process(FILE, extra_args: NAME) generates a C source file that defines the string NAME with the text of FILE.
-embed_program = find_program('scripts/embed.sh')
-embed = generator(embed_program,
-  arguments: ['@INPUT@', '@EXTRA_ARGS@'], output: '@PLAINNAME@.c', capture: true)
-
 subdir('packaging')
 subdir('scripts/migrate')
 subdir('src')

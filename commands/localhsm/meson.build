@@ -74,7 +74,5 @@ sources = files(
   'set/show.c',
   'set/word.c',
 )
-sources += embed.process(root / 'scripts/probe', extra_args: 'probe_sh')
-sources += embed.process('parity.sh', extra_args: 'parity_sh')
 # The translate command uses the parsers of the Client SDK 3 tools.
 uses = [tables['cloudhsm_mgmt_util'], tables['key_mgmt_util']]

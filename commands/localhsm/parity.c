@@ -32,8 +32,12 @@
 #define WAIT_MS 250
 #define LOG_MAX (1 << 20)
 
-/* The build embeds the contents of scripts/probe and parity.sh in these strings. */
-extern const char probe_sh[], parity_sh[];
+static const char probe_sh[] = {
+#embed "../../scripts/probe" suffix(, )
+    '\0'};
+static const char parity_sh[] = {
+#embed "parity.sh" suffix(, )
+    '\0'};
 
 enum option { OPT_FILE, OPT_OUTPUT, OPT_SAVE };
 

@@ -11,5 +11,4 @@ sources = files(
   'screen.c',
   'verdict.c',
 )
-sources += embed.process('page.css', extra_args: 'page_style')
 document = static_library('document', sources, kwargs: layer)

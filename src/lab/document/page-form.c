@@ -7,6 +7,10 @@
 
 #define INDENT "  "
 
+static const char page_style[] = {
+#embed "page.css" suffix(, )
+    '\0'};
+
 static void append_html(const char *text, struct bytes *out)
 {
 	for (; *text != '\0'; text++) {

@@ -213,7 +213,6 @@ void page_form_between(
 /* Writes the current block as the next cell of the current table. */
 void page_table_add(struct page *page);
 
-extern const char page_style[]; /* The build generates this string from page.css. */
 /* Returns the name of the CSS class for 'tone'. */
 const char *page_tone_class(enum page_tone tone);
 

@@ -58,8 +58,4 @@ sources = files(
   'trial.c',
   'waits.c',
 )
-foreach sample : ['check-response', 'create-key', 'delete-key', 'jce', 'key-coverage', 'pykcs11', 'sunpkcs11',
-    'user-coverage']
-  sources += embed.process('output/samples' / sample + '.txt', extra_args: 'sample_' + sample.underscorify())
-endforeach
 drill = static_library('drill', sources, kwargs: layer)

@@ -36,5 +36,4 @@ sources = files(
   'verdict/verdict.c',
 )
 sources += runbook_table
-sources += embed.process(root / 'scripts/collect', extra_args: 'collect_sh')
 plan = static_library('plan', sources, kwargs: layer)

@@ -22,8 +22,9 @@
 /* Maximum size of a script to read, in bytes. No version of localhsm writes a larger one. */
 #define SCRIPT_MAX (4 << 20)
 
-/* The build generates this string from scripts/collect. */
-extern const char collect_sh[];
+static const char collect_sh[] = {
+#embed "../../../scripts/collect" suffix(, )
+    '\0'};
 
 struct runbook {
 	const char *directory;

@@ -46,8 +46,12 @@ static const char *const hidden[] = {"AWS_*ACCESS_KEY*", "AWS_SECRET_KEY", "AWS_
     "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "AWS_CSM_*", "AMAZON_*_KEY*", "AMAZON_SESSION_TOKEN",
     "EC2_ACCESS_KEY", "EC2_SECRET_KEY", "BOTO_PATH"};
 
-/* The build embeds the contents of aws-substitute.sh and aws-wrapper.sh in these strings. */
-extern const char aws_substitute_sh[], aws_wrapper_sh[];
+static const char aws_substitute_sh[] = {
+#embed "aws-substitute.sh" suffix(, )
+    '\0'};
+static const char aws_wrapper_sh[] = {
+#embed "aws-wrapper.sh" suffix(, )
+    '\0'};
 
 /*
  * Holds the settings that point the AWS CLI and SDKs at localhsm. 'wrapper' is the text of a script

@@ -13,8 +13,6 @@ sources = files(
   'programs.c',
   'workspace.c',
 )
-sources += embed.process('aws-substitute.sh', extra_args: 'aws_substitute_sh')
-sources += embed.process('aws-wrapper.sh', extra_args: 'aws_wrapper_sh')
 
 # The path is relative so that it stays valid in a staged or moved installation.
 libdir_from_bindir = run_command('realpath', '--canonicalize-missing', '--no-symlinks',

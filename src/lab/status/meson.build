@@ -15,6 +15,4 @@ sources = files(
   'read/services.c',
   'read/tokens.c',
 )
-sources += embed.process('page/status.css', extra_args: 'status_page_style')
-sources += embed.process('page/status.js', extra_args: 'status_page_script')
 status = static_library('status', sources, kwargs: layer)

@@ -13,10 +13,30 @@
 
 #include <string.h>
 
-/* The build generates these strings from the files in 'samples'. */
-extern const char sample_check_response[], sample_create_key[], sample_delete_key[],
-    sample_key_coverage[], sample_user_coverage[], sample_jce[], sample_pykcs11[],
-    sample_sunpkcs11[];
+static const char sample_check_response[] = {
+#embed "samples/check-response.txt" suffix(, )
+    '\0'};
+static const char sample_create_key[] = {
+#embed "samples/create-key.txt" suffix(, )
+    '\0'};
+static const char sample_delete_key[] = {
+#embed "samples/delete-key.txt" suffix(, )
+    '\0'};
+static const char sample_jce[] = {
+#embed "samples/jce.txt" suffix(, )
+    '\0'};
+static const char sample_key_coverage[] = {
+#embed "samples/key-coverage.txt" suffix(, )
+    '\0'};
+static const char sample_pykcs11[] = {
+#embed "samples/pykcs11.txt" suffix(, )
+    '\0'};
+static const char sample_sunpkcs11[] = {
+#embed "samples/sunpkcs11.txt" suffix(, )
+    '\0'};
+static const char sample_user_coverage[] = {
+#embed "samples/user-coverage.txt" suffix(, )
+    '\0'};
 
 #define RECONNECT_IN_PKCS11                                                                        \
 	"Call C_CloseAllSessions first, and then open a session, log in, and find your "           \

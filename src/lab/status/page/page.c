@@ -20,6 +20,13 @@
  */
 #define REFRESH_INTERVAL (15 * USEC_PER_SEC)
 
+static const char status_page_style[] = {
+#embed "status.css" suffix(, )
+    '\0'};
+static const char status_page_script[] = {
+#embed "status.js" suffix(, )
+    '\0'};
+
 int status_page_version(
     struct estate *estate, char version[STATUS_PAGE_VERSION_SIZE], struct error *err)
 {

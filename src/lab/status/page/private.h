@@ -50,7 +50,4 @@ void status_page_appliances(struct page *page, const struct status *status);
 /* Renders the tables of backups, KMS resources, and settings. */
 void status_page_others(struct page *page, const struct status *status);
 
-/* The contents of status.css and status.js, which are embedded at build time. */
-extern const char status_page_style[], status_page_script[];
-
 #endif
