@@ -16,7 +16,6 @@
 #include "cli/table.h"
 #include "json/writer.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /*

@@ -20,7 +20,7 @@
  * Set when a signal interrupts a sleep. The flag is thread-local, so that the signal doesn't also
  * wake the server's sleeping worker threads.
  */
-static _Thread_local volatile sig_atomic_t is_sleep_interrupted;
+static thread_local volatile sig_atomic_t is_sleep_interrupted;
 static atomic_int caught_signal; /* The number of the signal that was caught, or 0. */
 static volatile sig_atomic_t is_deferred;
 /* The action for SIGINT that interrupt_hold() replaced. It handles a second Ctrl-C. */

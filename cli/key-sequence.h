@@ -8,7 +8,6 @@
 #ifndef LOCALHSM_CLI_KEY_SEQUENCE_H
 #define LOCALHSM_CLI_KEY_SEQUENCE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define ESCAPE '\033'

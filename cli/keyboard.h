@@ -15,7 +15,6 @@
 #include "base/attributes.h"
 #include "cli/key-sequence.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <wchar.h>
 

@@ -7,7 +7,6 @@
 
 #include "base/attributes.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Writes all of 'data', retrying after partial writes. Returns 0 or an errno value. */

@@ -12,7 +12,6 @@
 #include "cli/args.h"
 #include "cli/table.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -12,7 +12,6 @@
 #include "cli/tokenise.h"
 #include "cli/usage.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct parser {

@@ -9,8 +9,6 @@
 
 #include "base/attributes.h"
 
-#include <stdbool.h>
-
 struct shell;
 
 struct piped {

@@ -4,8 +4,6 @@
 
 #include "base/attributes.h"
 
-#include <stdbool.h>
-
 struct secret;
 
 enum prompt_result {

@@ -8,8 +8,6 @@
 #include "base/error.h"
 #include "cli/command.h"
 
-#include <stdbool.h>
-
 struct args;
 struct bytes;
 struct reply;

@@ -10,7 +10,6 @@
 
 #include "cli/table.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct words;

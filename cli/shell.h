@@ -18,8 +18,6 @@
 #include "cli/diagnose.h"
 #include "cli/input.h"
 
-#include <stdbool.h>
-
 struct answer_format;
 struct parsed;
 struct words;

@@ -9,8 +9,6 @@
 #ifndef LOCALHSM_CLI_TERMINAL_MODE_H
 #define LOCALHSM_CLI_TERMINAL_MODE_H
 
-#include <stdbool.h>
-
 struct termios;
 
 /*

@@ -7,8 +7,6 @@
 
 #include "cli/parse.h"
 
-#include <stdbool.h>
-
 struct bytes;
 struct words;
 

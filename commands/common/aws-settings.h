@@ -8,8 +8,6 @@
 #include "base/attributes.h"
 #include "lab/aws-profile.h"
 
-#include <stdbool.h>
-
 struct error;
 
 #define AWS_REGION_DEFAULT "us-east-1"

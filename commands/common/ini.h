@@ -2,7 +2,6 @@
 #ifndef LOCALHSM_COMMANDS_COMMON_INI_H
 #define LOCALHSM_COMMANDS_COMMON_INI_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 enum ini_line { INI_END, INI_BAD, INI_SECTION, INI_OPTION, INI_CONTINUATION };

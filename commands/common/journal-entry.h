@@ -8,7 +8,7 @@
  * record_in_journal() casts the program's state to a struct host, so 'host' must be the first
  * field. Use this macro after each program's struct to check that.
  */
-#define ASSERT_HOST_FIRST(type) _Static_assert(offsetof(type, host) == 0, "host must come first")
+#define ASSERT_HOST_FIRST(type) static_assert(offsetof(type, host) == 0, "host must come first")
 
 /* Adds a command and its result to the journal. Prints a warning if that fails. */
 void record_in_journal(struct command_context *context, const struct command_result *result);

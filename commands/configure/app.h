@@ -14,7 +14,6 @@
 #include "commands/common/journal-entry.h"
 #include "localhsm/host.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct cluster_view;

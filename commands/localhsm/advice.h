@@ -4,7 +4,6 @@
 
 #include "base/attributes.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct cluster_view;

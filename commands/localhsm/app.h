@@ -25,8 +25,6 @@
 #include "localhsm/cluster-name.h"
 #include "localhsm/host.h"
 
-#include <stdbool.h>
-
 struct error;
 struct saved_inventory;
 

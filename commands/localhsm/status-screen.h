@@ -2,8 +2,6 @@
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_STATUS_SCREEN_H
 #define LOCALHSM_COMMANDS_LOCALHSM_STATUS_SCREEN_H
 
-#include <stdbool.h>
-
 struct output;
 struct share_view;
 struct status_view;

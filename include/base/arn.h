@@ -2,7 +2,6 @@
 #ifndef LOCALHSM_BASE_ARN_H
 #define LOCALHSM_BASE_ARN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct error;

@@ -13,7 +13,6 @@
 
 #include "base/attributes.h"
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 struct descriptor;

@@ -12,7 +12,6 @@
 
 #include "base/attributes.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

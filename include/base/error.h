@@ -16,7 +16,6 @@
 #include "base/sentence.h"
 
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 struct bytes;

@@ -6,8 +6,6 @@
 #ifndef LOCALHSM_BASE_GUESS_SET_H
 #define LOCALHSM_BASE_GUESS_SET_H
 
-#include <stdbool.h>
-
 struct guess_set {
 	bool has[256];
 };

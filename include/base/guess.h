@@ -11,7 +11,6 @@
 #include "base/attributes.h"
 #include "base/guess-set.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct bytes;

@@ -9,8 +9,6 @@
 #ifndef LOCALHSM_BASE_HINTS_H
 #define LOCALHSM_BASE_HINTS_H
 
-#include <stdbool.h>
-
 struct bytes;
 struct error;
 

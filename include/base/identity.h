@@ -7,8 +7,6 @@
 
 #include "base/arn.h"
 
-#include <stdbool.h>
-
 #define IDENTITY_DEFAULT_RESOURCE "user/admin"
 #define IDENTITY_DEFAULT "arn:aws:iam::111122223333:" IDENTITY_DEFAULT_RESOURCE
 

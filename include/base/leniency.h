@@ -13,8 +13,6 @@
 
 #include "base/attributes.h"
 
-#include <stdbool.h>
-
 struct error;
 
 enum leniency_id {

@@ -12,7 +12,6 @@
 #include "base/attributes.h"
 
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 struct bytes;
@@ -57,9 +56,9 @@ MUST_CHECK void *pool_array(struct pool *pool, size_t count, size_t size);
  */
 #define POOL_ADD(pool, items, count)                                                               \
 	__extension__({                                                                            \
-		static _Thread_local __typeof__(*(items)) spare_item;                              \
-		(__typeof__(items))pool_add(                                                       \
-		    pool, (void *)&(items), &(count), sizeof(__typeof__(*(items))), &spare_item);  \
+		static thread_local typeof(*(items)) spare_item;                                   \
+		(typeof(items))pool_add(                                                           \
+		    pool, (void *)&(items), &(count), sizeof(typeof(*(items))), &spare_item);      \
 	})
 void *pool_add(struct pool *pool, void *array, size_t *count, size_t size, void *spare)
     __attribute__((returns_nonnull));

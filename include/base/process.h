@@ -4,7 +4,6 @@
 
 #include "base/attributes.h"
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 struct process_status {

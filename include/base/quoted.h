@@ -11,7 +11,6 @@
 #include "base/attributes.h"
 #include "base/utf8.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct bytes;

@@ -16,7 +16,6 @@
 #include "base/error.h"
 #include "base/secret.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct bytes;

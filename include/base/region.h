@@ -2,7 +2,6 @@
 #ifndef LOCALHSM_BASE_REGION_H
 #define LOCALHSM_BASE_REGION_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /*

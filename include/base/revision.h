@@ -6,7 +6,6 @@
 #ifndef LOCALHSM_BASE_REVISION_H
 #define LOCALHSM_BASE_REVISION_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct revision {

@@ -17,7 +17,6 @@
 
 #include <limits.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <sys/types.h>
 
 struct bytes;

@@ -6,7 +6,6 @@
 #ifndef LOCALHSM_BASE_TRIAL_H
 #define LOCALHSM_BASE_TRIAL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

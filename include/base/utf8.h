@@ -2,7 +2,6 @@
 #ifndef LOCALHSM_BASE_UTF8_H
 #define LOCALHSM_BASE_UTF8_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

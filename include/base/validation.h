@@ -9,7 +9,6 @@
 #include "base/attributes.h"
 #include "base/bytes.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct error;

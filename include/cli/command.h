@@ -21,7 +21,6 @@
 #include "base/error.h"
 #include "base/reply-node.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

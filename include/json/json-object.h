@@ -16,7 +16,6 @@
 #include "base/attributes.h"
 #include "json/json.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

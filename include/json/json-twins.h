@@ -7,8 +7,6 @@
 
 #include "base/attributes.h"
 
-#include <stdbool.h>
-
 struct json;
 
 /*

@@ -6,7 +6,6 @@
 #ifndef LOCALHSM_JSON_TYPED_H
 #define LOCALHSM_JSON_TYPED_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

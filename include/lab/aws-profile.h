@@ -2,8 +2,6 @@
 #ifndef LOCALHSM_LAB_AWS_PROFILE_H
 #define LOCALHSM_LAB_AWS_PROFILE_H
 
-#include <stdbool.h>
-
 struct error;
 
 /* 'localhsm run' uses this dummy value as both the access key ID and the secret access key. */

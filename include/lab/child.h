@@ -11,7 +11,6 @@
 #include "base/attributes.h"
 
 #include <signal.h>
-#include <stdbool.h>
 #include <sys/resource.h>
 #include <sys/types.h>
 

@@ -13,7 +13,6 @@
 #include "lab/steps.h"
 #include "localhsm/user.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct bytes;

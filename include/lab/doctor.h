@@ -14,7 +14,6 @@
 #include "localhsm/user.h"
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 #define DOCTOR_SDK_DIRECTORY "/opt/cloudhsm"

@@ -2,7 +2,6 @@
 #ifndef LOCALHSM_LAB_DOCUMENT_H
 #define LOCALHSM_LAB_DOCUMENT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct bytes;

@@ -18,7 +18,6 @@
 #include "lab/document.h"
 #include "lab/scenario.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

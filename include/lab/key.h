@@ -15,7 +15,6 @@
 #include "base/attributes.h"
 #include "localhsm/key.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -16,7 +16,6 @@
 #include "localhsm/key-table.h"
 #include "localhsm/lack.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

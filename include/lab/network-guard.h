@@ -5,7 +5,6 @@
 #include "base/attributes.h"
 
 #include <limits.h>
-#include <stdbool.h>
 
 struct error;
 

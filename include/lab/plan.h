@@ -20,7 +20,6 @@
 #include "localhsm/quorum.h"
 #include "localhsm/user.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>

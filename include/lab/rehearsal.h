@@ -13,7 +13,6 @@
 #include "localhsm/journal.h"
 #include "localhsm/logs.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

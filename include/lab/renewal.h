@@ -11,8 +11,6 @@
 
 #include "base/attributes.h"
 
-#include <stdbool.h>
-
 struct error;
 struct lab;
 

@@ -9,7 +9,6 @@
 #include "base/bytes.h"
 #include "base/diagnostic.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct error;

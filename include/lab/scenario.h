@@ -5,7 +5,6 @@
 #ifndef LOCALHSM_LAB_SCENARIO_H
 #define LOCALHSM_LAB_SCENARIO_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 enum scenario_kind {

@@ -7,7 +7,6 @@
 
 #include "base/attributes.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct bytes;

@@ -7,7 +7,6 @@
 
 #include "base/quoted.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /*

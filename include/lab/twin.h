@@ -15,7 +15,6 @@
 #include "lab/document.h"
 #include "lab/inventory-reader.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

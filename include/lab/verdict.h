@@ -8,7 +8,6 @@
 #include "base/bytes.h"
 #include "base/reply-node.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct json_writer;

@@ -10,7 +10,6 @@
 #include "base/reply-node.h"
 #include "lab/document.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct bytes;

@@ -11,7 +11,6 @@
 #include "base/reply-node.h"
 #include "json/json-object.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -11,8 +11,6 @@
 
 #include "base/attributes.h"
 
-#include <stdbool.h>
-
 struct application;
 struct connection;
 struct diagnostic;

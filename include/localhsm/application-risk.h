@@ -14,7 +14,6 @@
 #include "base/diagnostic.h"
 #include "localhsm/application.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -9,7 +9,6 @@
 #include "localhsm/key.h"
 #include "localhsm/use.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

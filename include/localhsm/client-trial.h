@@ -13,8 +13,6 @@
 #include "base/attributes.h"
 #include "base/trial.h"
 
-#include <stdbool.h>
-
 struct connection;
 struct error;
 struct ports;

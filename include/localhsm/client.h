@@ -14,7 +14,6 @@
 #include "base/attributes.h"
 #include "localhsm/user.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct error;

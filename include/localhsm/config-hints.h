@@ -5,8 +5,6 @@
 #ifndef LOCALHSM_CONFIG_HINTS_H
 #define LOCALHSM_CONFIG_HINTS_H
 
-#include <stdbool.h>
-
 struct config;
 struct hint_reader;
 

@@ -15,8 +15,6 @@
 
 #include "base/attributes.h"
 
-#include <stdbool.h>
-
 struct error;
 
 #define CRYPTO_CONTEXT_GONE                                                                        \

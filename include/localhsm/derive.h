@@ -6,7 +6,6 @@
 #include "localhsm/cipher.h"
 #include "localhsm/key.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -2,7 +2,6 @@
 #ifndef LOCALHSM_ECDSA_H
 #define LOCALHSM_ECDSA_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct bytes;

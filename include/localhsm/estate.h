@@ -21,7 +21,6 @@
 #include "base/revision.h"
 #include "base/time.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -21,7 +21,6 @@
 #include "base/ports.h"
 
 #include <limits.h>
-#include <stdbool.h>
 
 struct client;
 struct client_log;

@@ -8,7 +8,6 @@
 #include "base/attributes.h"
 #include "localhsm/user.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -14,7 +14,6 @@
 #include "localhsm/estate.h"
 #include "localhsm/user.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

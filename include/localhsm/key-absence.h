@@ -6,7 +6,6 @@
 #ifndef LOCALHSM_KEY_ABSENCE_H
 #define LOCALHSM_KEY_ABSENCE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

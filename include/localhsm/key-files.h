@@ -18,7 +18,6 @@
 #include "base/secret.h"
 
 #include <limits.h>
-#include <stdbool.h>
 
 struct error;
 struct file_owner;

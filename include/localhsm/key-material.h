@@ -10,7 +10,6 @@
 #include "base/secret.h"
 #include "localhsm/key.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct key_material {

@@ -10,7 +10,6 @@
 #ifndef LOCALHSM_KEY_TABLE_H
 #define LOCALHSM_KEY_TABLE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

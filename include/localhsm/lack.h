@@ -8,7 +8,6 @@
 #ifndef LOCALHSM_LACK_H
 #define LOCALHSM_LACK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -8,7 +8,6 @@
 
 #include "base/attributes.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct bytes;

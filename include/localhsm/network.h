@@ -9,7 +9,6 @@
 #include "base/attributes.h"
 #include "localhsm/estate.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define CLUSTER_SUBNETS_MAX 10

@@ -7,8 +7,6 @@
 
 #include "base/attributes.h"
 
-#include <stdbool.h>
-
 struct error;
 
 enum openssl_kind { OPENSSL_KIND_PROVIDER, OPENSSL_KIND_ENGINE };

@@ -2,8 +2,6 @@
 #ifndef LOCALHSM_OPENSSL_FEATURES_H
 #define LOCALHSM_OPENSSL_FEATURES_H
 
-#include <stdbool.h>
-
 struct openssl_features {
 	const char *version; /* A string constant, such as "3.0.19". */
 	bool has_ml_dsa, has_ed25519ph, has_ed25519ph_of_digest;

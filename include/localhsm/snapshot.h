@@ -14,7 +14,6 @@
 #include "base/attributes.h"
 #include "base/scratch.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct bytes;

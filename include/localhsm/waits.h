@@ -14,7 +14,6 @@
 
 #include "base/attributes.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct bytes;

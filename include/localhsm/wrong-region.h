@@ -9,8 +9,6 @@
 #ifndef LOCALHSM_WRONG_REGION_H
 #define LOCALHSM_WRONG_REGION_H
 
-#include <stdbool.h>
-
 struct bytes;
 struct estate;
 struct trail_call;

@@ -14,7 +14,6 @@
 #include "base/attributes.h"
 
 #include <openssl/ec.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /*

@@ -184,7 +184,7 @@ typedef int job_fn(void *job, struct error *err);
  * The function that run_job() calls, along with its arguments and result. We use a thread-local
  * variable because run_job() may be started by makecontext(), which can't portably pass pointers.
  */
-static _Thread_local struct call {
+static thread_local struct call {
 	job_fn *work;
 	void *job;
 	struct error *err;

@@ -2,8 +2,6 @@
 #ifndef LOCALHSM_LIBRARIES_PKCS11_BINDING_H
 #define LOCALHSM_LIBRARIES_PKCS11_BINDING_H
 
-#include <stdbool.h>
-
 enum binding { BINDING_OTHER, BINDING_SUNPKCS11, BINDING_PYKCS11 };
 
 /* Returns the binding that this process has loaded. */

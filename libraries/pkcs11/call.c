@@ -12,7 +12,7 @@
 #include <string.h>
 
 /* The type of operation that this thread's current call has sent to an HSM, or NULL. */
-static _Thread_local const char *requested_kind;
+static thread_local const char *requested_kind;
 
 /*
  * Locks the library's mutex and refreshes the connections to the clusters. An unreachable HSM is

@@ -21,7 +21,6 @@
 #include "localhsm/digest.h"
 #include "localhsm/key.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/queue.h>

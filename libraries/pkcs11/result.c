@@ -19,7 +19,7 @@
  * The cause of this thread's most recent failure. The error's hint contains the advice for the
  * user.
  */
-static _Thread_local struct {
+static thread_local struct {
 	struct error cause;
 	bool is_harmless;
 	/* The function that reported the failure, and its return code. NULL after a later call. */

@@ -14,7 +14,6 @@
 #include "base/leniency.h"
 #include "libraries/pkcs11/cryptoki.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /*

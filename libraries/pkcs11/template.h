@@ -12,7 +12,7 @@
 
 /* Maximum number of attributes in a parsed template. */
 #define TEMPLATE_ATTRIBUTES_MAX 32
-_Static_assert(TEMPLATE_ATTRIBUTES_MAX >= ATTR_COUNT, "a template cannot hold all attributes");
+static_assert(TEMPLATE_ATTRIBUTES_MAX >= ATTR_COUNT, "a template cannot hold all attributes");
 
 #define refuse_value(...) refuse(CKR_ATTRIBUTE_VALUE_INVALID, __VA_ARGS__)
 #define refuse_missing(type)                                                                       \

@@ -7,7 +7,6 @@
 #include "localhsm/api-model.h"
 #include "localhsm/api.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

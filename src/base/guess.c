@@ -5,7 +5,6 @@
 #include "base/leniency.h"
 #include "base/sandbox.h"
 
-#include <assert.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
@@ -52,7 +51,7 @@ static const char names[RECORD_SIZE][48] = {
 #include "base/leniencies.def"
 };
 
-static _Thread_local struct {
+static thread_local struct {
 	bool any, each[RECORD_SIZE];
 } recorded;
 

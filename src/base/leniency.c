@@ -13,8 +13,8 @@ static const struct leniency leniencies[LENIENCY_COUNT] = {
 #include "base/leniencies.def"
 };
 
-static _Thread_local struct leniency_judge current;
-static _Thread_local const struct leniency *unexplained;
+static thread_local struct leniency_judge current;
+static thread_local const struct leniency *unexplained;
 
 const struct leniency *leniency_of(enum leniency_id id)
 {

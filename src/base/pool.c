@@ -32,7 +32,7 @@
 struct pool_block {
 	struct pool_block *previous, *next;
 	size_t size;
-	_Alignas(max_align_t) char data[];
+	alignas(max_align_t) char data[];
 };
 
 static struct pool_block *block_of(char *data)

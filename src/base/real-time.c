@@ -12,9 +12,9 @@
 #include <gnu/lib-names.h>
 #include <pthread.h>
 
-static __typeof__(clock_gettime) *libc_clock_gettime = clock_gettime;
-static __typeof__(nanosleep) *libc_nanosleep = nanosleep;
-static __typeof__(poll) *libc_poll = poll;
+static typeof(clock_gettime) *libc_clock_gettime = clock_gettime;
+static typeof(nanosleep) *libc_nanosleep = nanosleep;
+static typeof(poll) *libc_poll = poll;
 static pthread_once_t once = PTHREAD_ONCE_INIT;
 
 static void find_libc_functions(void)
@@ -23,10 +23,9 @@ static void find_libc_functions(void)
 
 	if (!libc)
 		return;
-	libc_clock_gettime =
-	    __extension__(__typeof__(libc_clock_gettime)) dlsym(libc, "clock_gettime");
-	libc_nanosleep = __extension__(__typeof__(libc_nanosleep)) dlsym(libc, "nanosleep");
-	libc_poll = __extension__(__typeof__(libc_poll)) dlsym(libc, "poll");
+	libc_clock_gettime = __extension__(typeof(libc_clock_gettime)) dlsym(libc, "clock_gettime");
+	libc_nanosleep = __extension__(typeof(libc_nanosleep)) dlsym(libc, "nanosleep");
+	libc_poll = __extension__(typeof(libc_poll)) dlsym(libc, "poll");
 }
 
 int64_t real_time(clockid_t clock)

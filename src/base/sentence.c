@@ -4,7 +4,6 @@
 #include "base/sentence.h"
 
 #include <assert.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

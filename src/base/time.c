@@ -1,7 +1,6 @@
 /* Converts between times and text. */
 #include "base/time.h"
 
-#include <stdbool.h>
 #include <time.h>
 
 int64_t time_fraction(int64_t time)

@@ -5,7 +5,6 @@
 #include "base/utf8.h"
 
 #include <ctype.h>
-#include <stdbool.h>
 #include <string.h>
 
 /* Returns the end of the quotation that starts at 'text', or 'text' if there is no quotation. */

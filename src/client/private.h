@@ -27,7 +27,6 @@
 #include "store/store.h"
 #include "topology/topology.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

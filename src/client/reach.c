@@ -6,7 +6,6 @@
 #include "base/bytes.h"
 #include "localhsm/hsm-rules.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 

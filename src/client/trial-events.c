@@ -4,7 +4,7 @@
 #include "client/private.h"
 
 /* True if this thread's current call has sent a request that wasn't offered to the drill. */
-static _Thread_local bool has_untested_request;
+static thread_local bool has_untested_request;
 
 void trial_note(const struct ports *ports, enum trial_event event, const char *text)
 {

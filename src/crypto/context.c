@@ -18,8 +18,8 @@ static pthread_t first_thread;
 static _Atomic bool has_other_threads;
 
 /* The locales of this thread's outermost request, and the number of nested requests. */
-static _Thread_local locale_t request_locale, application_locale;
-static _Thread_local unsigned request_depth;
+static thread_local locale_t request_locale, application_locale;
+static thread_local unsigned request_depth;
 
 bool crypto_has_own_context(void)
 {

@@ -14,12 +14,12 @@
 #include <stdlib.h>
 
 /* The nesting depth of this thread's calls to crypto_borrow_error_queue(). */
-static _Thread_local unsigned depth;
+static thread_local unsigned depth;
 
 #if OPENSSL_VERSION_MAJOR < 4
 
-static _Thread_local ERR_STATE saved;
-static _Thread_local bool is_saved;
+static thread_local ERR_STATE saved;
+static thread_local bool is_saved;
 
 static void save_entries(void)
 {
@@ -57,7 +57,7 @@ static void restore_entries(void)
  * The application's saved OpenSSL error queue. It is split into segments at each ERR_set_mark()
  * mark, so that the marks can be restored. The oldest segment is first.
  */
-static _Thread_local struct segment {
+static thread_local struct segment {
 	ERR_STATE *entries;
 	struct segment *next;
 } * saved;

@@ -6,7 +6,6 @@
 #include "localhsm/key.h"
 
 #include <openssl/evp.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

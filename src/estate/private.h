@@ -23,7 +23,6 @@
 #include "localhsm/quota.h"
 #include "store/rows/estate.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

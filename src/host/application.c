@@ -39,14 +39,14 @@ static struct application *fork_application;
  * Simulated HSM latency that this thread has accumulated. The thread sleeps for this long when its
  * current request ends.
  */
-static _Thread_local unsigned pending_delay_ms;
+static thread_local unsigned pending_delay_ms;
 
 #define CONFIG_VARIABLE "CLOUDHSM_CONFIG_FILENAME"
 
 /* The application whose mutex is held by this thread, or NULL. */
-static _Thread_local struct application *locked_application;
+static thread_local struct application *locked_application;
 /* True if this thread is running exit handlers, and the library's destructor has already run. */
-static _Thread_local bool is_exiting;
+static thread_local bool is_exiting;
 
 /* How long an exiting process waits for another thread's request to finish. */
 #define EXIT_WAIT_SECONDS 5

@@ -4,7 +4,6 @@
 
 #include "base/diagnostic.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct application;

@@ -8,7 +8,6 @@
 #include "base/utf8.h"
 
 #include <ctype.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

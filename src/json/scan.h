@@ -4,7 +4,6 @@
 
 #include "base/attributes.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* The maximum nesting depth of objects and arrays. */

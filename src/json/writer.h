@@ -9,7 +9,6 @@
 #ifndef LOCALHSM_JSON_WRITER_H
 #define LOCALHSM_JSON_WRITER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-_Static_assert(ATTR_COUNT < 64, "struct key_view has one bit for each attribute");
+static_assert(ATTR_COUNT < 64, "struct key_view has one bit for each attribute");
 
 #define ROW(constant, ...) [constant] = {__VA_ARGS__},
 #define CURVE_ROW(constant, name, alias, nid, bytes, strength, oid)                                \

@@ -22,7 +22,6 @@
 #include "localhsm/estate.h"
 #include "store/store.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -31,7 +31,7 @@ struct error;
 /* Pointers to the libmicrohttpd functions. For example, mhd.run points to MHD_run(). */
 struct mhd {
 /* NOLINTNEXTLINE(bugprone-macro-parentheses): the argument is the name of a member. */
-#define MHD_MEMBER(name) __typeof__(MHD_##name) *name;
+#define MHD_MEMBER(name) typeof(MHD_##name) *name;
 	MHD_FUNCTIONS(MHD_MEMBER)
 #undef MHD_MEMBER
 };

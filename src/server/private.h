@@ -9,7 +9,6 @@
 #include "base/ports.h"
 #include "lab/status-page.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct MHD_Response;

@@ -6,8 +6,6 @@
 #include "base/identity.h"
 #include "store/store.h"
 
-#include <stdbool.h>
-
 /*
  * Gets the estate's account ID. Inside a transaction, the value normally comes from the settings
  * cache.

@@ -8,8 +8,6 @@
 #include "base/attributes.h"
 #include "store/db.h"
 
-#include <stdbool.h>
-
 struct secret;
 struct source;
 

@@ -13,7 +13,6 @@
 #include "store/db.h"
 #include "store/store.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

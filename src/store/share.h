@@ -16,8 +16,6 @@
 #include "base/secret.h"
 #include "store/store.h"
 
-#include <stdbool.h>
-
 struct source;
 
 #define STORE_ADDRESS_FILE "estate.shared"

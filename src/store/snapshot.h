@@ -14,8 +14,6 @@
 #include "base/attributes.h"
 #include "store/store.h"
 
-#include <stdbool.h>
-
 struct source;
 
 /*

@@ -22,7 +22,6 @@
 
 #include "base/attributes.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -15,7 +15,6 @@
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/provider.h>
-#include <stdbool.h>
 #include <string.h>
 
 #ifndef OPENSSL_NO_ENGINE

@@ -9,7 +9,6 @@
 #include <openssl/async.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -14,7 +14,6 @@
 #include <openssl/pem.h>
 #include <openssl/pkcs12.h>
 #include <openssl/rsa.h>
-#include <stdbool.h>
 #include <string.h>
 
 #define BLOCK 256 /* Size of an RSA-2048 block, in bytes */

@@ -11,7 +11,6 @@
 #include <openssl/provider.h>
 #include <openssl/rsa.h>
 #include <pthread.h>
-#include <stdbool.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>

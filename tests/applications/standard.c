@@ -20,10 +20,10 @@ struct table {
 #undef CK_PKCS11_FUNCTION_INFO
 };
 
-_Static_assert(sizeof(struct table) == sizeof(CK_FUNCTION_LIST), "a function is missing");
+static_assert(sizeof(struct table) == sizeof(CK_FUNCTION_LIST), "a function is missing");
 #define CK_PKCS11_FUNCTION_INFO(name)                                                              \
-	_Static_assert(offsetof(struct table, name) == offsetof(CK_FUNCTION_LIST, name), #name);
+	static_assert(offsetof(struct table, name) == offsetof(CK_FUNCTION_LIST, name), #name);
 #include <pkcs11f.h>
 
-_Static_assert(CK_SP800_108_DKM_LENGTH == 2 && CK_SP800_108_BYTE_ARRAY == 3, "AWS's numbers");
-_Static_assert(offsetof(CK_RSA_AES_KEY_WRAP_PARAMS, pOAEPParams) == sizeof(CK_ULONG), "its layout");
+static_assert(CK_SP800_108_DKM_LENGTH == 2 && CK_SP800_108_BYTE_ARRAY == 3, "AWS's numbers");
+static_assert(offsetof(CK_RSA_AES_KEY_WRAP_PARAMS, pOAEPParams) == sizeof(CK_ULONG), "its layout");

@@ -42,7 +42,6 @@
 #include <openssl/evp.h>
 #include <openssl/rsa.h>
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

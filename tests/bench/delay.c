@@ -7,7 +7,6 @@
  * usage: delay SOCKET SERVER_SOCKET MICROSECONDS
  */
 #include <signal.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>

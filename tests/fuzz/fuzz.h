@@ -9,8 +9,6 @@
 #include "base/error.h"
 #include "localhsm/host.h"
 
-#include <stdbool.h>
-
 /*
  * Each target defines these two functions. fuzz_setup() runs once at startup. fuzz_input() returns
  * true if the code under test accepted the input.
@@ -25,7 +23,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 /* Aborts if 'condition' is false, and includes the string 'detail' in the failure report. */
 #define REQUIRE(condition, detail)                                                                 \
 	((condition) ? (void)0 : fuzz_fail(__FILE__, __LINE__, #condition, detail))
-_Noreturn void fuzz_fail(const char *file, int line, const char *condition, const char *detail);
+[[noreturn]] void fuzz_fail(const char *file, int line, const char *condition, const char *detail);
 /*
  * Returns true if 'rc' is 0. Aborts if the error indicates a problem with the program or its stored
  * data instead of invalid input.

@@ -7,8 +7,8 @@
 #include "lab/network-guard.h"
 #include "lab/run.h"
 
-__typeof__(run_has_real_sdk) has_no_sdk __asm__("__wrap_run_has_real_sdk");
-__typeof__(network_find_aws_file) find_no_file __asm__("__wrap_network_find_aws_file");
+typeof(run_has_real_sdk) has_no_sdk __asm__("__wrap_run_has_real_sdk");
+typeof(network_find_aws_file) find_no_file __asm__("__wrap_network_find_aws_file");
 
 bool has_no_sdk(void)
 {

@@ -22,7 +22,7 @@
 
 /* NOLINTBEGIN(bugprone-macro-parentheses): the argument is part of names. */
 #define WRAP(function)                                                                             \
-	__typeof__(function) real_##function __asm__("__real_" #function),                         \
+	typeof(function) real_##function __asm__("__real_" #function),                             \
 	    wrap_##function __asm__("__wrap_" #function)
 /* NOLINTEND(bugprone-macro-parentheses) */
 

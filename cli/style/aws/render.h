@@ -12,7 +12,6 @@
 #include "base/error.h"
 #include "cli/table.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct args;

@@ -8,8 +8,6 @@
 
 #include "localhsm/key.h"
 
-#include <stdbool.h>
-
 struct key_requirement {
 	const char *path;   /* A prefix of the command's name, such as "key wrap rsa". */
 	const char *option; /* The name of the filter option. */

@@ -5,8 +5,6 @@
 #include "base/attributes.h"
 #include "localhsm/api-model.h"
 
-#include <stdbool.h>
-
 struct args;
 struct json;
 struct error;

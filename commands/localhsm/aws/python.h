@@ -5,8 +5,6 @@
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_AWS_PYTHON_H
 #define LOCALHSM_COMMANDS_LOCALHSM_AWS_PYTHON_H
 
-#include <stdbool.h>
-
 struct bytes;
 struct json;
 

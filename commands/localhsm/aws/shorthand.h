@@ -8,8 +8,6 @@
 
 #include "base/attributes.h"
 
-#include <stdbool.h>
-
 struct bytes;
 struct error;
 

@@ -8,8 +8,6 @@
 #include "base/attributes.h"
 #include "cli/command.h"
 
-#include <stdbool.h>
-
 struct api_operation;
 struct args;
 struct error;

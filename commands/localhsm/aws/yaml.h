@@ -2,8 +2,6 @@
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_AWS_YAML_H
 #define LOCALHSM_COMMANDS_LOCALHSM_AWS_YAML_H
 
-#include <stdbool.h>
-
 struct bytes;
 struct json;
 

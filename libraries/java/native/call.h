@@ -22,7 +22,6 @@
 #include "localhsm/application.h"
 #include "localhsm/key-numbers.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -11,7 +11,6 @@
 #include "json/writer.h"
 #include "localhsm/estate.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

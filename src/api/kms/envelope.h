@@ -8,7 +8,6 @@
 #include "base/bytes.h"
 #include "crypto/crypto.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Returns the total length of an envelope. 'content_len' must be less than 65,000 bytes. */

@@ -11,7 +11,6 @@
 #include "base/secret.h"
 #include "kms/kms.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct error;

@@ -9,7 +9,6 @@
 #include "base/bytes.h"
 #include "kms/kms.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct cluster_row;

@@ -7,8 +7,6 @@
 #include "base/identity.h"
 #include "json/json.h"
 
-#include <stdbool.h>
-
 struct error;
 
 /*

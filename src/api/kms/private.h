@@ -20,7 +20,6 @@
 #include "kms/kms.h"
 #include "localhsm/key.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct estate;

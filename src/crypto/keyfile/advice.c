@@ -9,7 +9,6 @@
 #include "base/files.h"
 #include "base/quoted.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

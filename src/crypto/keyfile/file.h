@@ -14,7 +14,6 @@
 
 #include <openssl/evp.h>
 #include <openssl/x509.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 struct key_file {

@@ -5,7 +5,6 @@
 #ifndef LOCALHSM_CRYPTO_KEYFILE_PIECE_H
 #define LOCALHSM_CRYPTO_KEYFILE_PIECE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 enum piece {

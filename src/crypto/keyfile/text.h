@@ -9,7 +9,6 @@
 #include "base/encoding.h"
 #include "base/secret.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /*

@@ -6,7 +6,6 @@
 
 #include <openssl/x509.h>
 #include <openssl/x509v3.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct bytes;

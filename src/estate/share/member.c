@@ -8,7 +8,6 @@
 #include "estate/private.h"
 #include "estate/share/private.h"
 
-#include <assert.h>
 #include <string.h>
 
 static_assert(SHARE_NAME_SIZE == STORE_NAME_MAX + 1, "a view holds every name");

@@ -9,8 +9,6 @@
 #include "base/secret.h"
 #include "store/share.h"
 
-#include <stdbool.h>
-
 struct bytes;
 struct share_view;
 

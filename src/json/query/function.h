@@ -4,7 +4,6 @@
 
 #include "json/json.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct json_evaluation;

@@ -7,7 +7,6 @@
 
 #include "json/json.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 enum json_type json_type_of_value(const struct json *json);

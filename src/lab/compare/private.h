@@ -20,7 +20,6 @@
 #include "localhsm/quorum.h"
 #include "partition/partition.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct store;

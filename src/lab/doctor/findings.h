@@ -12,7 +12,6 @@
 #include "lab/steps.h"
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 struct fault_view;

@@ -11,7 +11,6 @@
 #include "base/hash-table.h"
 #include "base/pool.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* The test results, ordered from best to worst. */

@@ -17,7 +17,6 @@
 #include "base/bytes.h"
 #include "lab/document.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 enum page_block {

@@ -43,7 +43,7 @@ int64_t drill_monotonic_ms(void)
 	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }
 
-static _Noreturn void work(
+[[noreturn]] static void work(
     struct setup *setup, size_t number, struct drill_trial *trial, const int stop[2])
 {
 	/*

@@ -11,7 +11,6 @@
 #include "lab/inventory-reader/evidence.h"
 #include "lab/inventory-reader/text.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct json;

@@ -10,7 +10,6 @@
 #include "base/text.h"
 
 #include <regex.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <string.h>
 

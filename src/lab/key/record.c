@@ -22,7 +22,7 @@
 #define RSA_FACTS (FACT(ATTR_MODULUS) | FACT(ATTR_PUBLIC_EXPONENT) | FACT(ATTR_MODULUS_SIZE_BITS))
 #define EC_FACTS (FACT(ATTR_EC_POINT) | FACT(ATTR_CURVE))
 
-_Static_assert(__builtin_popcountll(TEXT_FACTS) == KEY_TEXTS,
+static_assert(__builtin_popcountll(TEXT_FACTS) == KEY_TEXTS,
     "The number of key attributes that are stored as strings has changed. Update the KEY_TEXTS "
     "constant in lab/key.h");
 

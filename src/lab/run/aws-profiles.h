@@ -5,8 +5,6 @@
 #ifndef LOCALHSM_LAB_RUN_AWS_PROFILES_H
 #define LOCALHSM_LAB_RUN_AWS_PROFILES_H
 
-#include <stdbool.h>
-
 struct bytes;
 struct run_redirection;
 

@@ -76,7 +76,7 @@ void child_block_signals(void)
  * Executes the command in the forked child. This must not allocate memory, because the parent has
  * threads. If exec fails, errno is written to the 'report' pipe.
  */
-static _Noreturn void execute(
+[[noreturn]] static void execute(
     char *const *argv, const struct inheritance *inheritance, pid_t parent, int report)
 {
 	int failure;

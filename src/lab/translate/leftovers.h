@@ -2,8 +2,6 @@
 #ifndef LOCALHSM_LAB_TRANSLATE_LEFTOVERS_H
 #define LOCALHSM_LAB_TRANSLATE_LEFTOVERS_H
 
-#include <stdbool.h>
-
 /*
  * Returns true if 'line' names a program, service, configuration file, or login command of Client
  * SDK 3 outside a comment. Quoted text counts, because a command such as 'sh -c' might run it. A

@@ -4,7 +4,6 @@
 
 #include "base/pool.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* A substring of the script. A length of 0 means that the substring is absent. */

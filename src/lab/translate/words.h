@@ -2,7 +2,6 @@
 #ifndef LOCALHSM_LAB_TRANSLATE_WORDS_H
 #define LOCALHSM_LAB_TRANSLATE_WORDS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define SCRIPT_BLANKS " \t\r"

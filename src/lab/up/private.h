@@ -12,8 +12,6 @@
 #include "base/bytes.h"
 #include "lab/up.h"
 
-#include <stdbool.h>
-
 struct config;
 struct error;
 struct file_draft;

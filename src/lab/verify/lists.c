@@ -19,7 +19,7 @@ static const char *digest_files(
 	struct bytes lines = BYTES_INIT;
 	const char *digest;
 
-	_Static_assert(offsetof(struct saved_file, path) == 0, "files are sorted by path");
+	static_assert(offsetof(struct saved_file, path) == 0, "files are sorted by path");
 	array_sort(files, count, sizeof(*files), compare_texts);
 	for (size_t i = 0; i < count; i++)
 		bytes_append_format(&lines, "%s  ./%s\n",

@@ -19,7 +19,6 @@
 #include "localhsm/cluster-name.h"
 #include "localhsm/key.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

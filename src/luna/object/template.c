@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-_Static_assert(LUNA_ATTRIBUTES <= 64, "each attribute has a bit of luna_template.present");
+static_assert(LUNA_ATTRIBUTES <= 64, "each attribute has a bit of luna_template.present");
 
 void luna_template_done(struct luna_template *template)
 {

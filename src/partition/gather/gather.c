@@ -3,7 +3,6 @@
 
 #include "store/rows/estate.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -9,8 +9,6 @@
 #include "base/attributes.h"
 #include "partition/key/object.h"
 
-#include <stdbool.h>
-
 /*
  * Serializes the conditions of a wrap or unwrap template, and appends them to 'out'. Fails only
  * with ERR_MEMORY.

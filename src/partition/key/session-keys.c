@@ -4,7 +4,6 @@
 #include "base/error.h"
 #include "base/names.h"
 
-#include <assert.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>

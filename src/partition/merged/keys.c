@@ -3,7 +3,6 @@
 
 #include "base/error.h"
 
-#include <assert.h>
 #include <stddef.h>
 #include <stdlib.h>
 

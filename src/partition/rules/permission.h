@@ -9,7 +9,6 @@
 #include "base/error.h"
 #include "localhsm/quorum.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Classifies the caller by role, and by relationship to the affected user or key. */

@@ -9,7 +9,6 @@
 #include "localhsm/hsm-rules.h"
 #include "store/rows/partition.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct error;

@@ -62,7 +62,7 @@ int PQpipelineSync(PGconn *conn);
  */
 struct libpq {
 /* NOLINTNEXTLINE(bugprone-macro-parentheses): the argument is the name of a member. */
-#define LIBPQ_MEMBER(name) __typeof__(PQ##name) *name;
+#define LIBPQ_MEMBER(name) typeof(PQ##name) *name;
 	LIBPQ_FUNCTIONS(LIBPQ_MEMBER)
 #undef LIBPQ_MEMBER
 };

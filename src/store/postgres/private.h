@@ -48,7 +48,7 @@ enum { OID_BYTEA = 17, OID_INT8 = 20, OID_TEXT = 25 };
 #define CACHE_MAX 128
 
 /* A set of tables is a bit mask with one bit for each entry in schema_tables. */
-_Static_assert(SCHEMA_TABLES <= 64, "a set of tables is a uint64_t");
+static_assert(SCHEMA_TABLES <= 64, "a set of tables is a uint64_t");
 #define TABLE_BIT(index) (UINT64_C(1) << (index))
 
 /*

@@ -132,7 +132,7 @@ static bool is_expected(const struct key_batch *batch, int64_t partition, uint64
 	"SELECT handle, version, type, class, label, key_id, owner, sharees, digest, sealed"       \
 	" FROM key LEFT JOIN key_version ON id = version WHERE partition = ? AND handle"
 #define EIGHT "?, ?, ?, ?, ?, ?, ?, ?"
-_Static_assert(STORE_KEY_BATCH == 4 * 8, "the statement has a parameter for each handle");
+static_assert(STORE_KEY_BATCH == 4 * 8, "the statement has a parameter for each handle");
 
 /*
  * Queries a key together with its encrypted contents, and positions the cursor on that key's row.

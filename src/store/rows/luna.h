@@ -10,7 +10,6 @@
 #include "base/secret.h"
 #include "store/store.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -19,7 +19,6 @@
 #include "store/sqlite/vfs/vfs.h"
 
 #include <sqlite3.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -205,7 +205,7 @@ static const char version_9[] =
  */
 static const char version_10[] = "CREATE INDEX kms_name ON kms (kind, name);";
 
-_Static_assert(CLUSTER_ACTIVE == 4 && TASK_CLUSTER_BACKUP == 5 && TASK_CLUSTER_SYNC == 7,
+static_assert(CLUSTER_ACTIVE == 4 && TASK_CLUSTER_BACKUP == 5 && TASK_CLUSTER_SYNC == 7,
     "version 4 has these as numbers");
 
 /* migrations[n] upgrades the schema from version n to version n + 1. */

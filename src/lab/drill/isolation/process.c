@@ -73,7 +73,7 @@ int process_shell_status(int status)
 	return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
 }
 
-static _Noreturn void execute(const struct setup *setup, size_t number, const char *target,
+[[noreturn]] static void execute(const struct setup *setup, size_t number, const char *target,
     const char *guess, int input, int output)
 {
 	const size_t argc = setup->request->argc;

@@ -31,7 +31,7 @@ void keeper_await_child(int64_t milliseconds)
 	(void)sigtimedwait(&set, NULL, &limit);
 }
 
-static _Noreturn void execute(const struct drill_request *request)
+[[noreturn]] static void execute(const struct drill_request *request)
 {
 	char **argv = calloc(request->argc + 1, sizeof(*argv));
 	int failure;
@@ -84,7 +84,7 @@ static void end_descendants(void)
 	descendants_kill();
 }
 
-static _Noreturn void keep(const struct drill_request *request)
+[[noreturn]] static void keep(const struct drill_request *request)
 {
 	const pid_t service = prctl(PR_SET_CHILD_SUBREAPER, 1) == 0 ? fork() : -1;
 	int status = STATUS_RUN_FAILED;

@@ -63,7 +63,7 @@ static void observe(void *context, const struct event *event)
 	}
 }
 
-static _Noreturn void execute(const char *command, int output)
+[[noreturn]] static void execute(const char *command, int output)
 {
 	if (process_detach(open("/dev/null", O_RDONLY | O_CLOEXEC), output))
 		execl("/bin/sh", "sh", "-c", command, (char *)NULL);

@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-_Static_assert(KEY_FINGERPRINT_LEN == FINGERPRINT_LEN,
+static_assert(KEY_FINGERPRINT_LEN == FINGERPRINT_LEN,
     "The constant KEY_FINGERPRINT_LEN in lab/key.h must equal FINGERPRINT_LEN in "
     "partition/key/trace.h");
 

@@ -16,7 +16,6 @@
 #include "base/locks.h"
 
 #include <sqlite3.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
