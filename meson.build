@@ -18,9 +18,9 @@ compiler_versions = {
   'clang': '>=19',
 }
 if not cc.version().version_compare(compiler_versions.get(cc.get_id(), '>=0'))
-  error(('localhsm needs GCC 16 or Clang 19, or a later version, but the compiler is @0@ @1@. Delete the build ' +
-    'directory, and run: sh scripts/deps build && CC=$(sh scripts/deps --cc) meson setup build').format(
-    cc.get_id(), cc.version()))
+  error(('localhsm needs GCC 16 or Clang 19, or a later version, but the compiler is @0@ @1@. To select another ' +
+    'one, run "sh scripts/deps build && export CC=$(sh scripts/deps --cc)". Then delete the build directory, and ' +
+    'repeat your command.').format(cc.get_id(), cc.version()))
 endif
 if get_option('c_std') not in ['c2x', 'c23', 'gnu2x', 'gnu23']
   error('localhsm is written in C23, but the build directory has c_std=@0@. Delete the directory, and set it up again.'.format(

@@ -74,6 +74,8 @@ build() {
 	rm -rf -- "$directory"
 	mkdir -- "$directory"
 	cd "$directory"
+	# The job's CC is meant for the job's own code, and might be too old for localhsm.
+	unset CC
 	LOCALHSM_BUILD=$RUNNER_TEMP/localhsm-build sh "$root/scripts/package"
 }
 

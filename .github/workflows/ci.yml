@@ -52,7 +52,8 @@ jobs:
         with:
           persist-credentials: false
       - run: sh .ci/allow-namespaces
-      - run: sh scripts/test
+      # GCC reports some warnings only when it optimizes.
+      - run: LOCALHSM_OPTIMIZATION=2 sh scripts/test
 
   parts:
     strategy:

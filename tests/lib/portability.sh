@@ -43,7 +43,7 @@ from_conda() (
 # because GCC reports some warnings only then. An earlier build is reused if it has the same sources and options.
 build_with() {
 	set -- "$work/build" "$tree" -Dtests=true -Dshare-crypto=true -Dwerror=true -Ddebug=false -Doptimization=2 \
-		-Dendpoint=enabled -Dpostgres=enabled "$@"
+		-Dc_std=c2x -Dendpoint=enabled -Dpostgres=enabled "$@"
 	if ! grep -sqxF -- "$*" "$work/build/test-options"; then
 		rm -rf "$work/build"
 		$launcher meson setup "$@"

@@ -6,6 +6,7 @@ skipped.
 
 import ast
 import itertools
+import itertools
 import json
 import os
 import re
@@ -29,8 +30,9 @@ def preprocessed():
         entries = {entry["file"]: entry for entry in json.load(file) if SOURCE.search(entry["file"])}
     for path, entry in entries.items():
         words = shlex.split(entry["command"])
+        compiler = itertools.takewhile(lambda word: not word.startswith("-I"), words)
         options = [word for word in words if word.startswith(("-I", "-iquote", "-D", "-std"))]
-        yield subprocess.check_output([words[0], "-E", "-P", *options, path], cwd=lab.BUILD, encoding="utf-8")
+        yield subprocess.check_output([*compiler, "-E", "-P", *options, path], cwd=lab.BUILD, encoding="utf-8")
 
 
 def statements():

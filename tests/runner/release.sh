@@ -66,6 +66,7 @@ run_own_crypto() {
 # Measures the coverage of the default tests and of the suite 'postgres'. Some tests run programs as other users, so the
 # files of counters are created in advance, and are world-writable.
 run_coverage() (
+	need_gcc || return
 	timeout_multiplier=15
 	build coverage "$default_compiler" 0 -Db_coverage=true || return
 	find "$builds/coverage" -name '*.gcno' | while read -r notes; do
