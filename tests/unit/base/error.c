@@ -8,6 +8,12 @@
 #include <stdbool.h>
 #include <string.h>
 
+/* Compares in a function, because ck_assert_str_eq() would use a returned struct after its end. */
+static void assert_text(const char *actual, const char *expected)
+{
+	ck_assert_str_eq(actual, expected);
+}
+
 static const struct frozen {
 	int number;
 	const char *name;
@@ -134,7 +140,7 @@ START_TEST(long_values_leave_the_reason)
 	repeat(value, sizeof(value), units[_i]);
 	error_raise(&err, ERR_FILE_READ, value, "the reason");
 	assert_ends_with(err.text, "the reason");
-	ck_assert_str_eq(error_reason(&err, value).text, "the reason");
+	assert_text(error_reason(&err, value).text, "the reason");
 	error_raisef(&err, ERR_LAB, "%d%% of %s and %.*s are %s", 5, value, 2400, value, "wrong");
 	error_prefix(&err, value);
 	error_append(&err, ". See %s first", value);
@@ -175,11 +181,11 @@ START_TEST(advice_and_promise_are_apart)
 	error_after_change(&err);
 	ck_assert_str_eq(err.text, "step: a. Nothing was changed is bad");
 	error_raisef(&err, ERR_LAB, "%s is bad{advice}. Fix it", "a. Fix it{advice}");
-	ck_assert_str_eq(error_fact(&err).text, "a. Fix it{advice} is bad");
+	assert_text(error_fact(&err).text, "a. Fix it{advice} is bad");
 	error_raise(&err, ERR_FILE_READ, "a: b", "c: d");
-	ck_assert_str_eq(error_fact(&err).text, err.text);
-	ck_assert_str_eq(error_reason(&err, "a: b").text, "c: d");
-	ck_assert_str_eq(error_reason(&err, "a").text, err.text);
+	assert_text(error_fact(&err).text, err.text);
+	assert_text(error_reason(&err, "a: b").text, "c: d");
+	assert_text(error_reason(&err, "a").text, err.text);
 }
 END_TEST
 
@@ -252,13 +258,13 @@ START_TEST(advice_is_of_the_situation)
 	struct error err = ERROR_INIT;
 
 	error_raise(&err, ERR_MANY_CLUSTERS);
-	ck_assert_str_eq(error_advice(&err).text, error_hint(ERR_MANY_CLUSTERS));
+	assert_text(error_advice(&err).text, error_hint(ERR_MANY_CLUSTERS));
 	error_advise(&err, "Add --cluster-id with one of %s.", "a, b");
-	ck_assert_str_eq(error_advice(&err).text, "Add --cluster-id with one of a, b.");
+	assert_text(error_advice(&err).text, "Add --cluster-id with one of a, b.");
 	error_prefix(&err, "source");
-	ck_assert_str_eq(error_advice(&err).text, "Add --cluster-id with one of a, b.");
+	assert_text(error_advice(&err).text, "Add --cluster-id with one of a, b.");
 	error_raise(&err, ERR_MANY_CLUSTERS);
-	ck_assert_str_eq(error_advice(&err).text, error_hint(ERR_MANY_CLUSTERS));
+	assert_text(error_advice(&err).text, error_hint(ERR_MANY_CLUSTERS));
 	error_advise(NULL, "nobody listens");
 }
 END_TEST
