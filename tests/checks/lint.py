@@ -26,6 +26,8 @@ TIDY = ["clang-tidy-22", "--quiet",
         # Otherwise it prints the number of warnings in system headers.
         "--extra-arg=-fno-caret-diagnostics",
         "--extra-arg=-Wno-unknown-warning-option"]
+# Despite --quiet, clang-tidy reports its progress for a file that the build compiles several times.
+TIDY_PROGRESS = re.compile(r"^\[1/1\] \(\d+/\d+\) Processing file .*\n", re.M)
 # A fifteenth of the analyzer's usual steps for each function, which takes a quarter of the time.
 SHORT_ANALYSIS = [f"--extra-arg={word}" for word in ("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=15000")]
 # The linters spend much of their time on allocating memory. Turn off the filling of memory that Meson requests for
@@ -117,7 +119,8 @@ LINTERS = {linter.__name__.replace("_", "-"): linter
 def findings(command):
     done = subprocess.run(command, cwd=tree.ROOT, env=os.environ | FAST_MALLOC, capture_output=True, check=False,
                           encoding="utf-8")
-    return (done.stdout + done.stderr).strip() or (done.returncode and f"{command}: status {done.returncode}")
+    return TIDY_PROGRESS.sub("", done.stdout + done.stderr).strip() or (
+        done.returncode and f"{command}: status {done.returncode}")
 
 
 def main(linter, build, *chosen):
