@@ -6,7 +6,6 @@ skipped.
 
 import ast
 import itertools
-import itertools
 import json
 import os
 import re
