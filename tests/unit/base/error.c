@@ -8,7 +8,10 @@
 #include <stdbool.h>
 #include <string.h>
 
-/* Compares in a function, because ck_assert_str_eq() would use a returned struct after its end. */
+/*
+ * Use this function for the text of a struct that a function returns. Such a struct lives only
+ * until the end of the statement, and the macro ck_assert_str_eq() expands to several statements.
+ */
 static void assert_text(const char *actual, const char *expected)
 {
 	ck_assert_str_eq(actual, expected);

@@ -151,6 +151,7 @@ static int read_trace(struct bytes stored)
 START_TEST(a_key_in_the_journal_must_have_a_known_type_and_class)
 {
 	succeed(read_trace(write_trace(KEY_TYPES - 1, KEY_CLASSES - 1)));
+	/* The type and the class are out of range on purpose. */
 	/* NOLINTBEGIN(clang-analyzer-optin.core.EnumCastOutOfRange) */
 	refuse(read_trace(write_trace(KEY_TYPES, KEY_CLASS_SECRET)), ERR_ESTATE_ALTERED);
 	refuse(read_trace(write_trace(KEY_AES, KEY_CLASSES)), ERR_ESTATE_ALTERED);
