@@ -1,6 +1,6 @@
 #!/bin/sh
 # Builds the JCE provider's JAR file, which includes the native library, and writes a Maven repository next to it.
-# We don't use Meson's jar(), because in Meson 0.61 it can't include a built library and can't be optional.
+# We don't use Meson's jar(), because it can't include a built library or write a Maven repository.
 #
 # usage: make-jar.sh JDK JAR DEPFILE NATIVE_LIBRARY CJSON ARCHIVES SDK_VERSION VERSION JAVAC_ARGUMENT...
 #

@@ -179,7 +179,7 @@ class UnavailablePackageTest(unittest.TestCase):
     def test_nothing_is_skipped_on_debian_12_and_13_or_in_ci(self):
         for environment, system, version, must_run in (
                 ({}, "debian", "12", True), ({}, "debian", "13", True), ({"CI": "true"}, "ubuntu", "24.04", True),
-                ({}, "ubuntu", "24.04", False), ({"CI": ""}, "ubuntu", "22.04", False), ({}, "debian", "14", False)):
+                ({}, "ubuntu", "24.04", False), ({"CI": ""}, "ubuntu", "24.04", False), ({}, "debian", "14", False)):
             reason = stub_packages.why_all_tests_must_run(environment, {"ID": system, "VERSION_ID": version})
             self.assertEqual(must_run, reason is not None, (environment, system, version))
         done = subprocess.run([sys.executable, HERE / "stub_packages.py", self.top / "none"], input="zip is missing\n",

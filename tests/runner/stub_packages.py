@@ -17,13 +17,12 @@ import platform
 import shlex
 import sys
 
-JDK = "jar jarsigner java javac keytool"
 # The programs and Python modules that the tests use from each package. The default is a program of the same name.
 CONTENTS = {
     "apache2-bin": "apache2",
     "awscli": "aws awscli.py",
     "binutils": "nm objdump readelf strings",
-    "default-jdk-headless": JDK,
+    "default-jdk-headless": "jar jarsigner java javac keytool",
     "gcc-aarch64-linux-gnu": "aarch64-linux-gnu-gcc",
     "gnutls-bin": "certtool p11tool",
     "iproute2": "ip ss",
@@ -34,7 +33,6 @@ CONTENTS = {
     "nginx-light": "nginx",
     "nodejs": "node",
     "opensc": "pkcs11-tool",
-    "openjdk-17-jdk-headless": JDK,
     "openssh-client": "ssh-add ssh-agent ssh-keygen",
     "procps": "pgrep ps",
     "python3-boto3": "boto3.py botocore.py",

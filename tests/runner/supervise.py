@@ -42,9 +42,7 @@ KEPT_VARIABLES = (
 )
 HERE = os.path.dirname(os.path.abspath(__file__))
 SANITIZER_OPTIONS = {
-    # With intercept_tls_get_addr, the leak checker of clang 14 sometimes crashes on the thread-local storage of a
-    # library that was loaded with dlopen().
-    "ASAN_OPTIONS": "detect_stack_use_after_return=1:strict_string_checks=1:intercept_tls_get_addr=0",
+    "ASAN_OPTIONS": "detect_stack_use_after_return=1:strict_string_checks=1",
     "LSAN_OPTIONS": f"print_suppressions=0:suppressions='{HERE}/lsan-suppressions.txt'",
     "UBSAN_OPTIONS": "halt_on_error=1:print_stacktrace=1",
     # By default, ThreadSanitizer sleeps for a second at exit, and forbids new threads after a multithreaded fork.
