@@ -51,6 +51,9 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 26
       - run: sh .ci/allow-namespaces
       # GCC reports some warnings only when it optimizes.
       - run: LOCALHSM_OPTIMIZATION=2 sh scripts/test
@@ -63,8 +66,7 @@ jobs:
         parts: [gcc thorough static, exhaustive, postgres, browser, sanitize, tsan]
     runs-on: ubuntu-24.04
     container:
-      # The formatting check needs Debian 12's version of clang-format, and the part 'tsan' needs GCC.
-      image: ${{ matrix.parts == 'tsan' && 'gcc:16' || 'debian:12' }}
+      image: gcc:16
       options: --privileged --init
       volumes: [/tmp]
     timeout-minutes: 90
@@ -72,6 +74,9 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 26
       - run: sh .ci/allow-namespaces
       - run: .ci/run ${{ matrix.parts }}
 
@@ -112,7 +117,7 @@ jobs:
         part: [seeds, fuzz]
     runs-on: ubuntu-24.04
     container:
-      image: debian:12
+      image: gcc:16
       options: --privileged --init
       volumes: [/tmp]
     timeout-minutes: 360
@@ -120,5 +125,8 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 26
       - run: sh .ci/allow-namespaces
       - run: .ci/run ${{ matrix.part }}

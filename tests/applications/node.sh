@@ -3,6 +3,13 @@
 # shellcheck source=tests/applications/references.sh
 . "$(dirname -- "$0")/references.sh" provider
 
+# Without scripts/test, an older Node.js can come first in PATH.
+version=$(node --print process.versions.node)
+if [ "${version%%.*}" -lt 26 ]; then
+	echo "The test needs Node.js 26, but the first 'node' in PATH is version $version."
+	exit 77
+fi
+
 certify rsa
 certify ec
 unset OPENSSL_MODULES OPENSSL_ENGINES

@@ -26,7 +26,7 @@ says() {
 	done
 }
 
-for name in sh env sed sort head dirname true; do
+for name in sh env sed sort head tail dirname true; do
 	ln -s "$(type -P "$name")" "$lab/bin/"
 done
 for name in gcc ninja openssl; do
@@ -189,10 +189,18 @@ rm "$lab/bin/apt-get"
 for name in jq python3; do
 	tool "$name"
 done
-tool node 'echo 12.22.9'
+tool node 'echo 18.20.4'
 tool javac 'echo javac 1.8.0_392 >&2'
 says 0 'default-jdk-headless is 1.8.0_392, and has to be 17 or newer'
-grep -qx 'nodejs is 12.22.9, and has to be 18 or newer' "$lab/out"
+grep -qx 'nodejs is 18.20.4, and has to be 26 or newer' "$lab/out"
+
+# The distribution's Node.js is never installed, and doesn't hide a newer version that comes later in PATH.
+tool apt-get
+says 0 'Installing: ' 'install Node.js 26'
+[ "$(grep -c '^Installing:.* nodejs' "$lab/said")" = 0 ]
+rm "$lab/bin/apt-get"
+tool ../later/node 'echo 26.1.0'
+[ "$(PATH=$lab/bin:$lab/later sh "$tree/scripts/deps" --missing test | grep -c ^nodejs)" = 0 ]
 
 # An old javac in PATH doesn't prevent packaging if the system has a newer JDK.
 groups=(--jdk)

@@ -232,6 +232,12 @@ class WorkflowTest(unittest.TestCase):
         self.assertCountEqual(" ".join(CI_JOBS["parts"]["strategy"]["matrix"]["parts"]).split(),
                               " ".join(line or "gcc" for line in lines).split() + ["exhaustive"])
 
+    def test_the_parts_use_gcc_16_and_every_job_that_may_skip_nothing_has_node_26(self):
+        for name in "parts", "new-seeds":
+            self.assertEqual("gcc:16", CI_JOBS[name]["container"]["image"])
+        for name in "debian", "parts", "new-seeds":
+            self.assertIn({"node-version": 26}, [step.get("with") for step in CI_JOBS[name]["steps"]], name)
+
     def test_container_jobs_can_use_overlays_and_user_namespaces(self):
         # The bare build must also pass without these privileges.
         jobs = [job for name, job in CI_JOBS.items() if "container" in job and name != "bare"]

@@ -4,11 +4,13 @@ usage: restrict_path.py DIRECTORY GROUP...
 
 Each program that these scripts/deps groups install gets a symbolic link. Any other installed program whose name appears
 in the tests gets a stub that records the call. supervise.py then fails the test, even if the test ignores the stub's
-exit status.
+exit status. The link named node leads to the newest Node.js in PATH, because scripts/deps doesn't install Node.js.
 """
 
 import os
 import re
+import shutil
+import subprocess
 import sys
 
 import packages
@@ -28,11 +30,23 @@ def programs_on_path():
             for entry in os.scandir(folder) if os.access(entry.path, os.X_OK) and entry.is_file()}
 
 
+def node_version(program):
+    printed = subprocess.run([program, "--print", "process.versions.node"], capture_output=True, check=False).stdout
+    return [int(number) for number in re.findall(rb"\d+", printed)]
+
+
+def newest_node():
+    programs = filter(None, (shutil.which("node", path=folder) for folder in os.get_exec_path()))
+    return os.path.abspath(max(programs, key=node_version))
+
+
 def fill(directory, provided):
     words = {word for _, text in packages.test_sources() for word in re.findall(r"\w[\w.+-]*", text)}
     for name, path in programs_on_path().items():
         place = os.path.join(directory, name)
-        if name in OPTIONAL or provided.has_program(name):
+        if name == "node":
+            os.symlink(newest_node(), place)
+        elif name in OPTIONAL or provided.has_program(name):
             os.symlink(path, place)
         elif name in words:
             with open(place, "w", encoding="utf-8") as file:

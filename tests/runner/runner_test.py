@@ -9,6 +9,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+import unittest.mock
 
 import names
 import packages
@@ -127,6 +128,17 @@ class UndeclaredTest(unittest.TestCase):
                 self.assertEqual(1, done.returncode)
                 self.assertIn("the test called curl", done.stderr)
 
+    def test_an_old_node_does_not_hide_a_newer_one(self):
+        with tempfile.TemporaryDirectory() as top:
+            programs = [pathlib.Path(top, version, "node") for version in ("18.20.4", "26.1.0", "8.17.0")]
+            for program in programs:
+                program.parent.mkdir()
+                program.write_text(f"#!/bin/sh\necho {program.parent.name}\n", encoding="utf-8")
+                program.chmod(0o755)
+            with unittest.mock.patch.dict(os.environ, PATH=":".join(str(program.parent) for program in programs)):
+                restrict_path.fill(top, self.provided)
+            self.assertEqual(programs[1], pathlib.Path(top, "node").readlink())
+
     def test_dependencies_that_bypass_path_are_detected(self):
         for line in ("/usr/bin/curl -V", 'run(["/bin/curl"])', "#!/bin/zsh", "-cp a:/usr/share/java/bcpkix.jar",
                      "import os, boto3", "from boto3.session import Session", "PATH=/usr/bin:$PATH",
@@ -180,12 +192,18 @@ class UnavailablePackageTest(unittest.TestCase):
         for environment, system, version, must_run in (
                 ({}, "debian", "12", True), ({}, "debian", "13", True), ({"CI": "true"}, "ubuntu", "24.04", True),
                 ({}, "ubuntu", "24.04", False), ({"CI": ""}, "ubuntu", "24.04", False), ({}, "debian", "14", False)):
-            reason = stub_packages.why_all_tests_must_run(environment, {"ID": system, "VERSION_ID": version})
+            reason = stub_packages.why_all_tests_must_run(environment, {"ID": system, "VERSION_ID": version}, ["zip"])
             self.assertEqual(must_run, reason is not None, (environment, system, version))
         done = subprocess.run([sys.executable, HERE / "stub_packages.py", self.top / "none"], input="zip is missing\n",
                               env=os.environ | {"CI": "true"}, capture_output=True, text=True, check=False)
         self.assertEqual(1, done.returncode)
         self.assertIn("No test may be skipped here, because the variable CI is set", done.stderr)
+
+    def test_only_ci_requires_node(self):
+        debian = {"ID": "debian", "VERSION_ID": "13"}
+        self.assertIsNone(stub_packages.why_all_tests_must_run({}, debian, ["nodejs"]))
+        self.assertIsNotNone(stub_packages.why_all_tests_must_run({}, debian, ["nodejs", "zip"]))
+        self.assertIsNotNone(stub_packages.why_all_tests_must_run({"CI": "true"}, debian, ["nodejs"]))
 
     def test_the_contents_of_each_optional_package_are_known(self):
         def probes(*groups):

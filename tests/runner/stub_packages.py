@@ -7,7 +7,8 @@ program and Python module of those packages, and a program named unavailable-PAC
 supervise.py puts the directory first in PATH and PYTHONPATH, so the stubs also hide a version that is too old, or that
 was installed in another way. A stub records the problem and fails, and supervise.py then reports the test as skipped.
 
-On Debian 12 and 13, and in CI, every test must run, so this script fails instead.
+On Debian 12 and 13, and in CI, every test must run, so this script fails instead. Debian has no Node.js 26, so the
+Node.js test must run only in CI.
 """
 
 import contextlib
@@ -57,12 +58,12 @@ raise ImportError({reason!r})
 """
 
 
-def why_all_tests_must_run(environment, os_release):
-    """Returns the reason why no test may be skipped for an unavailable package, or None."""
+def why_all_tests_must_run(environment, os_release, unavailable):
+    """Returns the reason why no test may be skipped for the 'unavailable' packages, or None."""
     if environment.get("CI", "false") not in ("", "0", "false"):
         return "the variable CI is set"
-    if os_release.get("ID") == "debian" and os_release.get("VERSION_ID") in ("12", "13"):
-        return f"Debian {os_release['VERSION_ID']} has all of these packages"
+    if os_release.get("ID") == "debian" and os_release.get("VERSION_ID") in ("12", "13") and unavailable != ["nodejs"]:
+        return f"Debian {os_release['VERSION_ID']} has a package for every test except the Node.js test"
     return None
 
 
@@ -81,9 +82,10 @@ def main(directory):
     os_release = {}
     with contextlib.suppress(OSError):
         os_release = platform.freedesktop_os_release()
-    if reason := why_all_tests_must_run(os.environ, os_release):
+    problems = sys.stdin.read().splitlines()
+    if reason := why_all_tests_must_run(os.environ, os_release, [problem.split()[0] for problem in problems]):
         return f"No test may be skipped here, because {reason}. Install the packages, and then run the tests again."
-    fill(pathlib.Path(directory), sys.stdin.read().splitlines())
+    fill(pathlib.Path(directory), problems)
     print("The tests that need these packages will be skipped.", file=sys.stderr)
     return 0
 
