@@ -40,7 +40,7 @@ check_system() {
 	check_glibc "$(library_file libcrypto libcrypto.so)" "$(library_file sqlite3 libsqlite3.so)" \
 		"$(library_file libcjson libcjson.so)" "$(library_file libedit libedit.so)" \
 		"$(library_file libmicrohttpd libmicrohttpd.so)" "$(library_file libcbor libcbor.so)" \
-		"$(library_file yaml-0.1 libyaml.so)"
+		"$(library_file libseccomp libseccomp.so)" "$(library_file yaml-0.1 libyaml.so)"
 }
 
 # loaded_libraries PROGRAM...: prints the paths of the shared libraries that the programs load, except the C library.
@@ -82,7 +82,7 @@ check_contents() {
 	check_glibc "$prefix"/bin/* "$prefix"/lib/lib*.so "$prefix"/lib/private/* "$scratch"/native/lib*
 	for program in "$prefix"/bin/*; do
 		case ${program##*/} in
-		localhsm) check_needs '^lib(cbor\.|cjson\.|edit\.|sqlite3\.|yaml-0\.)' "$program" ;;
+		localhsm) check_needs '^lib(cbor\.|cjson\.|edit\.|seccomp\.|sqlite3\.|yaml-0\.)' "$program" ;;
 		*) check_needs '^lib(cbor|cjson|edit|sqlite3)\.' "$program" ;;
 		esac
 	done
