@@ -18,6 +18,18 @@
 /*
  * The supported key types. Each row is X(constant, name, alias, pkcs11, is_pair), where 'pkcs11' is
  * the CKK_* value. As in CloudHSM, Ed25519 keys have the EC key type.
+ *
+ * To add a type, append a row. The compiler then reports each switch that doesn't handle the type,
+ * and the test table/key_rows reports the front ends' lists. These steps remain:
+ * 1. Add a policy item and the allowed sizes to src/partition/rules/policy.h and policy.c.
+ * 2. In src/crypto, generate the key in generate.c, validate it in check.c, and extract its public
+ *    key or key check value in public.c.
+ * 3. In src/partition, add its mechanisms to key/sign.c, key/cipher.c, or rules/wrap-mechanism.c.
+ * 4. In each front end that offers the type, pass a struct key_spec to key_generate().
+ * 5. In src/lab, read the type in inventory-reader/key.c, compare its keys in key/material.c, and
+ *    choose a migration method in plan/keys. The runbook must be able to copy and verify every key
+ *    that a plan includes, and the compiler can't check that.
+ * 6. List the type in docs/fidelity.md.
  */
 #define EACH_KEY_TYPE(X) \
 	X(KEY_AES,            "aes",            NULL,   0x1f, false) \
@@ -31,6 +43,12 @@
 /*
  * The supported elliptic curves. Each row is X(constant, name, alias, nid, bytes, strength, oid).
  * See struct key_curve_row for the meaning of the columns.
+ *
+ * To add a curve for ECDSA and ECDH, append a row whose name or alias is OpenSSL's name. The test
+ * table/key_rows then reports the lists of KMS, the Client SDK 3 tools, and the runbook. Also add
+ * the curve to commands/cloudhsm-cli/key/generate-asymmetric-pair.c, share/estate.schema.json, and
+ * Curve.java, and to libraries/openssl/engine.c if AWS's engine supports it. To find the messages
+ * and man pages that list all curves, search for "secp256k1".
  */
 #define EACH_KEY_CURVE(X) \
 	X(CURVE_SECP224R1, "secp224r1", NULL,         713,  28, 112, "\x06\x05\x2b\x81\x04\x00\x21") \
@@ -53,6 +71,27 @@
  * The key attributes, in the order in which cloudhsm-cli prints them. Each row is X(constant,
  * value, name, kind, pkcs11, traits). 'value' is the enum value, and a new attribute must get the
  * next unused one. 'pkcs11' is the CKA_* value from PKCS #11 3.2.
+ *
+ * To add a Boolean attribute, add a row. Storage, filters, cloudhsm-cli, PKCS #11, and the tools
+ * all use the row, and the attribute is false in existing keys. These steps remain:
+ * 1. If the attribute restricts an operation, enforce that in src/partition. If it can change in
+ *    only one direction, add that rule to src/partition/rules/key-attributes.c.
+ * 2. Describe it under KEY ATTRIBUTES in commands/cloudhsm-cli/manual.c. If it can be set at
+ *    creation, add it to share/estate.schema.json.
+ * 3. An older inventory lacks the attribute, and so counts as incomplete. To assume the default
+ *    instead, add the attribute to OPTIONAL_ATTRIBUTES in src/lab/inventory-reader/merge.c.
+ * 4. Add it to the lists in scripts/migrate/runbook, or the runbook neither copies nor compares it:
+ *    FLAGS, ORIGIN_FLAGS, and STRICTER_VALUES in keys.py, TRUE_BY_DEFAULT in transfer.py, and
+ *    FINAL_ATTRIBUTES in recognition.py. The test table/key_rows checks all but the last list.
+ *    ORIGIN_FACTS in include/lab/key.h and key_stricter_facts() in src/lab/key/record.c must agree
+ *    with those lists. If 'report' should warn when a migration weakens the attribute, add it to
+ *    src/lab/rehearsal/movement/protection.c.
+ * 5. The Java provider and the Client SDK 3 tools imitate fixed lists. Add the attribute to
+ *    KeyAttribute.java and src/key/sdk3-numbers.c, or list it as absent in tests/table/key_rows.py.
+ * 6. In libraries/pkcs11, add its name to names.c. Every type of key has the attribute unless you
+ *    add a row to attribute.c.
+ * 7. Add it to the samples in tests/lib/lists.py, and to FLAGS in tests/features/key/filters.py and
+ *    key_rules.py. Then regenerate the transcripts.
  */
 #define EACH_PRINTED_ATTRIBUTE(X) \
 	X(ATTR_KEY_TYPE,          0,  "key-type",          WORD,   0x100, 0) \

@@ -1,4 +1,15 @@
-/* This file contains the table of supported PKCS #11 mechanisms. */
+/*
+ * This file contains the table of supported PKCS #11 mechanisms. To add a mechanism:
+ * 1. Add a row here, and add its name to names.c. If the mechanism is specific to AWS, define its
+ *    number in include/pkcs11/cloudhsm_pkcs11_vendor_defs.h.
+ * 2. Parse its parameters in parameter.c. To generate or derive keys, extend make.c or
+ *    derive-key.c.
+ * 3. Reject invalid input with refuse(), which logs the reason. Say what is wrong, what is allowed,
+ *    and which option would help. Add each reason to tests/applications/pkcs11-causes.py.
+ * 4. Add a new algorithm to the enum in include/localhsm/key.h, cipher.h, or derive.h. Then add its
+ *    rule to src/partition, and its implementation to src/crypto.
+ * 5. Test it in tests/applications/mechanisms.py, and document it in man/localhsm-pkcs11.7.
+ */
 #include "libraries/pkcs11/mechanism.h"
 
 #include "libraries/pkcs11/names.h"

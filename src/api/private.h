@@ -1,4 +1,31 @@
-/* Declares the request validation and logging helpers that are private to src/api. */
+/*
+ * Declares the request validation and logging helpers that are private to src/api.
+ *
+ * Each operation is defined in one file in cloudhsmv2, kms, or classic, and its command, help,
+ * completion, and man page are generated from that definition. cloudhsmv2/hsm.c is a short example.
+ * To add an operation:
+ * 1. List the input fields in the order of AWS's API model, and mark secrets with API_SECRET.
+ *    Requests are validated against this table before the operation's function runs.
+ * 2. Write the response's fields in the model's order too, but begin a page with its list.
+ * 3. Add a row to the file's table of operations. Add a new file to meson.build, and its table to
+ *    the service's 'groups'. Map any new error to an AWS exception.
+ * 4. For each input field of cloudhsmv2 or KMS, add a probe to tests/aws/api_members.py, which
+ *    checks that no field is accepted and then ignored.
+ * 5. Use error_raise_known() if you know AWS's exact message, and error_raise_advice() if AWS sends
+ *    none. Every other message counts as a guess.
+ * 6. If the operation is asynchronous, give it a duration in src/estate/lag.c, and list it in
+ *    src/estate/pending.c and asynchronous.c.
+ *
+ * For cloudhsmv2, put the rules in src/estate, and end each change with estate_finish_change().
+ * Give each field a help text, and the operation an ANSWER and a struct api_help. Add transcripts,
+ * and add command lines to tests/aws/same.txt or different.txt, which compare localhsm with the AWS
+ * CLI.
+ *
+ * For KMS, put the rules in src/kms, and change a key only between kms_begin() and kms_end(). Get
+ * times from store_stamp(), write them with kms_put_time(), and write blobs with json_write_blob().
+ * Remove the operation from 'unsimulated' in kms/service.c, test it in a tests/aws/kms_*.py file,
+ * and document it in man/localhsm-kms-api.7.
+ */
 #ifndef LOCALHSM_API_PRIVATE_H
 #define LOCALHSM_API_PRIVATE_H
 
