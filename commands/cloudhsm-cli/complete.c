@@ -117,9 +117,9 @@ static void offer_keys(struct connection *connection, struct request *request)
 	struct error ignored = ERROR_INIT;
 	struct key_page page;
 
-	if (connection && key_list_each(connection, &every_key, 0, UINT32_MAX, offer_key, request,
-			      &page, &ignored) == 0)
-		key_page_done(&page);
+	if (connection)
+		(void)!key_list_each(
+		    connection, &every_key, 0, UINT32_MAX, offer_key, request, &page, &ignored);
 }
 
 static void offer_attribute_values(const struct request *request)

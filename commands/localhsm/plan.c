@@ -129,8 +129,9 @@ static const struct option_spec options[] = {
     [OPT_LEAVE_KEY] = {.name = "leave-key",
 	.type = OPTION_LIST,
 	.metavar = "KEY",
-	.help = "Exclude the keys with these references or labels from the migration. The runbook "
-		"and 'localhsm verify' fail if a key that you didn't exclude stays on the source"},
+	.help = "Exclude the keys with these references or labels from the migration. A value "
+		"that matches a label is never read as a reference. The runbook and 'localhsm "
+		"verify' fail if a key that you didn't exclude stays on the source"},
     [OPT_LEAVE_USER] = {.name = "leave-user",
 	.type = OPTION_LIST,
 	.metavar = "USERNAME",

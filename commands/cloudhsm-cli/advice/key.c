@@ -80,8 +80,7 @@ static void visit_keys(struct connection *connection, const struct key_filter *f
 	struct error ignored = ERROR_INIT;
 	struct key_page page;
 
-	if (key_list_each(connection, filter, 0, limit, visit, context, &page, &ignored) == 0)
-		key_page_done(&page);
+	(void)!key_list_each(connection, filter, 0, limit, visit, context, &page, &ignored);
 	connection_expose_to_faults(connection, was_exposed);
 }
 

@@ -10,11 +10,11 @@
 #include "commands/cloudhsm-cli/key/reply.h"
 #include "commands/cloudhsm-cli/options.h"
 #include "commands/common/roles.h"
+#include "localhsm/key.h"
 #include "localhsm/mtls.h"
 #include "localhsm/pem.h"
 #include "localhsm/quorum.h"
 
-#include <errno.h>
 #include <limits.h>
 #include <stdlib.h>
 
@@ -137,14 +137,9 @@ static int read_reference(const struct args *args, unsigned *reference, struct e
 {
 	size_t count;
 	const char *word = args_list(args, OPT_REFERENCE, &count)[0];
-	int base = word[0] == '0' && (word[1] == 'x' || word[1] == 'X') ? 16 : 10;
-	unsigned long number;
-	char *end;
+	uint64_t number;
 
-	errno = 0;
-	number = strtoul(word, &end, base);
-	if (errno != 0 || *end != '\0' || end == word || word[0] == '-' || word[0] == '+' ||
-	    number > INT_MAX)
+	if (!key_reference_parse(word, &number, NULL) || number > INT_MAX)
 		return error_raisef(err, ERR_USAGE,
 		    "invalid value '%s' for '--certificate-reference': it must be a number such as "
 		    "0x01",

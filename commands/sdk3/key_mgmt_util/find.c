@@ -90,7 +90,6 @@ static int search_keys(struct connection *connection, const struct args *args,
 		guess_record(GUESS_KMU_MODULUS);
 	add_conditions(args, search);
 	rc = key_list_each(connection, &search->filter, 0, UINT32_MAX, collect, search, &page, err);
-	key_page_done(&page);
 	if (rc == 0 && search->count == 0)
 		search->cause = key_explain_absence(connection, &search->filter, NULL);
 	if (rc == 0 && (bytes_failed(&search->id) || bytes_failed(&search->handles)))

@@ -95,7 +95,7 @@ static void write_label(void *call, const struct key_view *key)
 int run_labels(struct call *call)
 {
 	const struct key_filter all = KEY_FILTER_INIT;
-	struct key_page page = {.keys = NULL};
+	struct key_page page;
 
 	return key_list_each(call->application->connection, &all, 0, UINT32_MAX, write_label, call,
 	    &page, &call->err);

@@ -97,18 +97,10 @@ static void expect_keys(
 	    connection->client->store, holder_of(connection, keys)->hsm.partition, handles, n);
 }
 
-/*
- * Loads the attributes of the given keys. Appends them to 'packed' in compact form, or stores them
- * in page->keys if 'packed' is NULL.
- */
+/* Loads the attributes of the given keys, and appends them to 'packed'. */
 static int read_keys(struct connection *connection, const struct selected_key *keys, size_t count,
     struct bytes *packed, struct key_page *page, struct error *err)
 {
-	if (!packed) {
-		page->keys = calloc(count ? count : 1, sizeof(*page->keys));
-		if (!page->keys)
-			return error_raise(err, ERR_MEMORY);
-	}
 	for (; page->count < count; page->count++) {
 		struct key_view view;
 		int rc;
@@ -118,10 +110,6 @@ static int read_keys(struct connection *connection, const struct selected_key *k
 		rc = load_view(connection, &keys[page->count], &view, err);
 		if (rc)
 			return rc;
-		if (!packed) {
-			page->keys[page->count] = view;
-			continue;
-		}
 		pack(packed, &view);
 		if (bytes_failed(packed))
 			return error_raise(err, ERR_MEMORY);
@@ -142,10 +130,10 @@ static int fill_page(struct connection *connection, const struct selection *sele
 	page->total = selection->count;
 	page->has_next = start + count < selection->count;
 	page->next = start + count;
-	if (rc && packed)
+	if (rc) {
 		show_packed(packed, page->count, NULL, NULL);
-	if (rc)
-		key_page_done(page);
+		*page = (struct key_page){};
+	}
 	return rc;
 }
 
@@ -203,12 +191,6 @@ static int list(struct connection *connection, const struct query *query, uint64
 		rc = try_list(connection, query, offset, max_items, packed, page, err);
 	} while (connection_try_again(connection, rc, &waited, err));
 	return rc;
-}
-
-int key_list(struct connection *connection, const struct key_filter *filter, uint64_t offset,
-    uint64_t max_items, struct key_page *page, struct error *err)
-{
-	return list(connection, &(struct query){filter, true}, offset, max_items, NULL, page, err);
 }
 
 int key_list_each(struct connection *connection, const struct key_filter *filter, uint64_t offset,

@@ -189,7 +189,7 @@ static bool agrees(const struct clear *clear, const unsigned char *record)
 {
 	const struct json *word = clear->service, *reference = clear->key_reference;
 	enum quorum_service service;
-	uint64_t handle = 0;
+	uint64_t handle = 0, stated;
 
 	if (!partition_record_read(record, &service, &handle))
 		return false;
@@ -197,7 +197,8 @@ static bool agrees(const struct clear *clear, const unsigned char *record)
 	    (!json_string(word) || strcmp(json_string(word), token_file_service(service)) != 0))
 		return false;
 	return !reference ||
-	       (json_string(reference) && strtoull(json_string(reference), NULL, 16) == handle);
+	       (json_string(reference) &&
+		   key_reference_parse(json_string(reference), &stated, NULL) && stated == handle);
 }
 
 static bool take_records(const struct json *value, void *place)

@@ -226,7 +226,7 @@ int apply_find_keys(
 		for (size_t j = 0; j < cluster->keys[i].n_halves; j++)
 			cluster->keys[i].halves[j].is_there = false;
 	}
-	/* Unlike key_list(), a search also works on a cluster that has only one HSM left. */
+	/* Unlike key_list_each(), a search also works on a cluster that has only one HSM left. */
 	if (key_search_each(connection, &all, UINT64_MAX, match_key, &search, err) != 0)
 		return place_blame(&cluster->keys_place, NULL, err);
 	return search.rc == 0 ? check_pairs_are_complete(cluster, err) : search.rc;

@@ -82,11 +82,12 @@ static void apply_earlier_commands(struct compare *compare)
 
 	for (size_t i = 0; cluster->keys && i < compare->found->count; i++) {
 		const struct difference *difference = &compare->found->differences[i];
-		const struct key_record *key =
-		    difference->fix == FIX_KEY_DELETE
-			? inventory_key(cluster, strtoull(difference->name, NULL, 16))
-			: NULL;
+		const struct key_record *key = NULL;
+		uint64_t reference;
 
+		if (difference->fix == FIX_KEY_DELETE &&
+		    key_reference_parse(difference->name, &reference, NULL))
+			key = inventory_key(cluster, reference);
 		if (key)
 			cluster->key_spreads[key - cluster->keys].is_deleted = true;
 	}

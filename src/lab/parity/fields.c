@@ -5,6 +5,7 @@
 #include "lab/parity/private.h"
 
 #include "base/text.h"
+#include "localhsm/key.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -44,8 +45,8 @@ static size_t count_digits(const char *word, size_t len)
 static size_t reference_number(
     const struct parity_comparison *comparison, enum parity_side side, const char *word)
 {
-	const uint64_t reference = strtoull(word, NULL, 16);
-	size_t number = comparison->n_references;
+	uint64_t reference = 0;
+	size_t number = key_reference_parse(word, &reference, &word) ? comparison->n_references : 0;
 
 	while (number > 0 && comparison->references[side][number - 1] != reference)
 		number--;
@@ -155,14 +156,16 @@ static bool is_reference(const char *text)
 static void pair_references(struct field_walk *walk, const char *local, const char *recorded)
 {
 	struct parity_comparison *comparison = walk->comparison;
+	const size_t at = comparison->n_references;
 
 	if (!is_reference(local) || !is_reference(recorded) ||
 	    reference_number(comparison, LOCAL, local) > 0 ||
 	    reference_number(comparison, RECORDED, recorded) > walk->n_old_references ||
-	    comparison->n_references == REFERENCES_MAX)
+	    at == REFERENCES_MAX)
 		return;
-	comparison->references[LOCAL][comparison->n_references] = strtoull(local, NULL, 16);
-	comparison->references[RECORDED][comparison->n_references++] = strtoull(recorded, NULL, 16);
+	if (key_reference_parse(local, &comparison->references[LOCAL][at], NULL) &&
+	    key_reference_parse(recorded, &comparison->references[RECORDED][at], NULL))
+		comparison->n_references++;
 }
 
 static void compare_values(

@@ -48,7 +48,7 @@ class QuestionsTest(LabTest):
         lost = self.create_key("lost")
         self.delete_key(saved)
         self.delete_key(lost)
-        for key in saved, "saved\x1b", hex(int(saved, 16)), str(int(saved, 16)):
+        for key in saved, saved.upper(), "saved\x1b", hex(int(saved, 16)), str(int(saved, 16)):
             self.assertRegex(self.lines("--key", key)[-1],
                              rf"^\d{{4}}-\d\d-\d\d [\d:]{{8}}  hsm-\w+  alice +ok +key deleted {saved} "
                              r"\(label in a backup: saved\\.+\)$")

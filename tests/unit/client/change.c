@@ -48,9 +48,9 @@ static int unwrap_now(const struct key_filter *filter)
 
 static int list_now(const struct key_filter *filter)
 {
-	struct key_page page;
+	struct listing listed;
 
-	return key_list(connection, filter, 0, 10, &page, &err);
+	return list_page(connection, filter, 0, 10, &listed);
 }
 
 static int export_now(const struct key_filter *filter)

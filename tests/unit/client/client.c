@@ -67,7 +67,7 @@ START_TEST(a_key_that_one_hsm_lacks_is_seen_and_not_used)
 	const char *word = "attr.label=k";
 	struct key_filter filter = KEY_FILTER_INIT;
 	struct key_view key;
-	struct key_page page;
+	struct listing listed;
 
 	make_alice();
 	succeed(config_set_option_flag(config, 0, "disable_key_availability_check", true, &err));
@@ -77,10 +77,9 @@ START_TEST(a_key_that_one_hsm_lacks_is_seen_and_not_used)
 	key_view_done(&key);
 	fault(second.hsm_id, false);
 	look();
-	page = list_keys(word);
-	ck_assert_uint_eq(page.total, 1);
-	ck_assert_int_eq(page.keys[0].cluster_coverage, COVERAGE_INCONSISTENT);
-	key_page_done(&page);
+	listed = list_keys(word);
+	ck_assert_uint_eq(listed.page.total, 1);
+	ck_assert_int_eq(listed.keys[0].cluster_coverage, COVERAGE_INCONSISTENT);
 	succeed(config_set_option_flag(config, 0, "disable_key_availability_check", false, &err));
 	succeed(key_filter_parse(&word, 1, &filter, &err));
 	refuse(key_delete(connection, &filter, &err), ERR_KEY_AVAILABILITY, "at least 2 HSMs");

@@ -96,7 +96,7 @@ END_TEST
 START_TEST(what_is_wrapped_is_told)
 {
 	struct wrapped_key wrapped = WRAPPED_KEY_INIT;
-	struct key_page page;
+	struct listing listed;
 	struct key_view key;
 
 	make_alice();
@@ -105,9 +105,8 @@ START_TEST(what_is_wrapped_is_told)
 	succeed(wrap("attr.label=k", "attr.label=w", &wrapped));
 	ck_assert_uint_eq(wrapped.data.len, 256 + 40);
 	ck_assert_uint_eq(wrapped.payload_reference, key.reference);
-	page = list_keys("attr.label=w");
-	ck_assert_uint_eq(wrapped.wrapping_reference, page.keys[0].reference);
-	key_page_done(&page);
+	listed = list_keys("attr.label=w");
+	ck_assert_uint_eq(wrapped.wrapping_reference, listed.keys[0].reference);
 	refuse(wrap("attr.label=none", "attr.label=w", &wrapped), ERR_KEY_NOT_SINGLE, "matched 0");
 	refuse(wrap("attr.label=k", "attr.label=none", &wrapped), ERR_KEY_NOT_SINGLE, "matched 0");
 	/* A refusal leaves what was there. */

@@ -73,14 +73,13 @@ static void set_attribute(struct connection *where, const char *word)
 static uint64_t there(enum coverage *coverage)
 {
 	struct key_filter filter = filter_of("attr.token=true");
-	struct key_page page;
+	struct listing listed;
 	uint64_t total;
 
-	succeed(key_list(destination, &filter, 0, 10, &page, &err));
-	total = page.total;
-	if (coverage && page.count)
-		*coverage = page.keys[0].cluster_coverage;
-	key_page_done(&page);
+	succeed(list_page(destination, &filter, 0, 10, &listed));
+	total = listed.page.total;
+	if (coverage && listed.page.count)
+		*coverage = listed.keys[0].cluster_coverage;
 	key_filter_done(&filter);
 	return total;
 }

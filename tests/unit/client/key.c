@@ -144,7 +144,7 @@ START_TEST(a_session_key_becomes_a_token_key_on_every_hsm)
 	struct attribute_list list = ATTRIBUTE_LIST_INIT;
 	struct key_filter filter = filter_of("attr.label=s");
 	const char *word = "token=true";
-	struct key_page page;
+	struct listing listed;
 
 	make_alice();
 	succeed(make_session_aes("s"));
@@ -158,11 +158,10 @@ START_TEST(a_session_key_becomes_a_token_key_on_every_hsm)
 	empty(&second, 1);
 	look();
 	succeed(key_set_attribute(connection, &filter, &list.values[0], NULL, &err));
-	page = list_keys("attr.label=s");
-	ck_assert_uint_eq(page.total, 1);
-	ck_assert(key_view_flag(&page.keys[0], ATTR_TOKEN));
-	ck_assert_int_eq(page.keys[0].cluster_coverage, COVERAGE_FULL);
-	key_page_done(&page);
+	listed = list_keys("attr.label=s");
+	ck_assert_uint_eq(listed.page.total, 1);
+	ck_assert(key_view_flag(&listed.keys[0], ATTR_TOKEN));
+	ck_assert_int_eq(listed.keys[0].cluster_coverage, COVERAGE_FULL);
 	refuse(key_set_attribute(connection, &filter, &list.values[0], NULL, &err),
 	    ERR_ATTRIBUTE_VALUE, "Attribute token cannot be set to the value true");
 	attribute_list_done(&list);
@@ -206,19 +205,19 @@ END_TEST
 
 /* Pages */
 
-static struct key_page page_of(const struct key_filter *filter, uint64_t offset, uint64_t size)
+static struct listing page_of(const struct key_filter *filter, uint64_t offset, uint64_t size)
 {
-	struct key_page page;
+	struct listing listed;
 
-	succeed(key_list(connection, filter, offset, size, &page, &err));
-	return page;
+	succeed(list_page(connection, filter, offset, size, &listed));
+	return listed;
 }
 
 START_TEST(pages_join_without_a_gap)
 {
 	struct key_filter filter = filter_of("attr.label=p");
 	uint64_t before = 0, seen = 0, offset = 0;
-	struct key_page page;
+	struct listing listed;
 	bool more = true;
 
 	make_alice();
@@ -234,29 +233,25 @@ START_TEST(pages_join_without_a_gap)
 		key_view_done(&key);
 	}
 	while (more) {
-		page = page_of(&filter, offset, 3);
-		ck_assert_uint_eq(page.total, 7);
-		ck_assert_uint_eq(page.count, offset < 6 ? 3 : 1);
-		for (size_t i = 0; i < page.count; i++) {
-			ck_assert_uint_gt(page.keys[i].reference, before);
-			before = page.keys[i].reference;
+		listed = page_of(&filter, offset, 3);
+		ck_assert_uint_eq(listed.page.total, 7);
+		ck_assert_uint_eq(listed.page.count, offset < 6 ? 3 : 1);
+		for (size_t i = 0; i < listed.page.count; i++) {
+			ck_assert_uint_gt(listed.keys[i].reference, before);
+			before = listed.keys[i].reference;
 		}
-		seen += page.count;
-		more = page.has_next;
-		ck_assert(!more || page.next == offset + 3);
-		offset = page.next;
-		key_page_done(&page);
+		seen += listed.page.count;
+		more = listed.page.has_next;
+		ck_assert(!more || listed.page.next == offset + 3);
+		offset = listed.page.next;
 	}
 	ck_assert_uint_eq(seen, 7);
-	page = page_of(&filter, 7, 3);
-	ck_assert(page.count == 0 && page.total == 7 && !page.has_next);
-	key_page_done(&page);
-	page = page_of(&filter, UINT64_MAX, UINT64_MAX);
-	ck_assert(page.count == 0 && !page.has_next);
-	key_page_done(&page);
-	page = page_of(&filter, 0, UINT64_MAX);
-	ck_assert(page.count == 7 && !page.has_next);
-	key_page_done(&page);
+	listed = page_of(&filter, 7, 3);
+	ck_assert(listed.page.count == 0 && listed.page.total == 7 && !listed.page.has_next);
+	listed = page_of(&filter, UINT64_MAX, UINT64_MAX);
+	ck_assert(listed.page.count == 0 && !listed.page.has_next);
+	listed = page_of(&filter, 0, UINT64_MAX);
+	ck_assert(listed.page.count == 7 && !listed.page.has_next);
 	key_filter_done(&filter);
 }
 END_TEST

@@ -5,7 +5,7 @@
 #include "client-fixture.h"
 #include "judges.h"
 
-static struct key_page list(void)
+static struct listing list(void)
 {
 	return list_keys("attr.class=secret-key");
 }
@@ -104,7 +104,7 @@ END_TEST
 START_TEST(tampered_hsm_is_replaced_under_the_session)
 {
 	struct fault_view *faults = NULL;
-	struct key_page page;
+	struct listing listed;
 	size_t count = 0;
 
 	make_keys();
@@ -113,11 +113,10 @@ START_TEST(tampered_hsm_is_replaced_under_the_session)
 	machine.now += 900 * SECOND;
 	look();
 	ck_assert_int_eq(connection_role(connection), ROLE_CRYPTO_USER);
-	page = list();
-	ck_assert_uint_eq(page.count, 1);
-	ck_assert_str_eq(page.keys[0].label, "lasting");
-	ck_assert_int_eq(page.keys[0].cluster_coverage, COVERAGE_FULL);
-	key_page_done(&page);
+	listed = list();
+	ck_assert_uint_eq(listed.page.count, 1);
+	ck_assert_str_eq(listed.keys[0].label, "lasting");
+	ck_assert_int_eq(listed.keys[0].cluster_coverage, COVERAGE_FULL);
 	succeed(estate_fault_list(estate, &faults, &count, &err));
 	ck_assert_uint_eq(count, 0);
 	free(faults);
@@ -180,17 +179,16 @@ static void set_cluster(enum cluster_state state, enum hsm_type type)
 
 START_TEST(session_logs_in_on_an_hsm_that_was_replaced)
 {
-	struct key_page page;
+	struct listing listed;
 
 	make_keys();
 	replace(&first, HSM_TYPE_HSM2M_MEDIUM);
 	look();
 	ck_assert_int_eq(connection_role(connection), ROLE_CRYPTO_USER);
-	page = list();
-	ck_assert_uint_eq(page.count, 1);
-	ck_assert_str_eq(page.keys[0].label, "lasting");
-	ck_assert_int_eq(page.keys[0].cluster_coverage, COVERAGE_FULL);
-	key_page_done(&page);
+	listed = list();
+	ck_assert_uint_eq(listed.page.count, 1);
+	ck_assert_str_eq(listed.keys[0].label, "lasting");
+	ck_assert_int_eq(listed.keys[0].cluster_coverage, COVERAGE_FULL);
 }
 END_TEST
 
@@ -257,7 +255,7 @@ END_TEST
 /* One by one, while the client slept. */
 START_TEST(session_outlives_a_migration)
 {
-	struct key_page page;
+	struct listing listed;
 
 	make_keys();
 	replace(&first, HSM_TYPE_HSM1_MEDIUM);
@@ -265,10 +263,9 @@ START_TEST(session_outlives_a_migration)
 	set_cluster(CLUSTER_ACTIVE, HSM_TYPE_HSM1_MEDIUM);
 	look();
 	ck_assert_int_eq(connection_role(connection), ROLE_CRYPTO_USER);
-	page = list();
-	ck_assert_uint_eq(page.count, 1);
-	ck_assert_str_eq(page.keys[0].label, "lasting");
-	key_page_done(&page);
+	listed = list();
+	ck_assert_uint_eq(listed.page.count, 1);
+	ck_assert_str_eq(listed.keys[0].label, "lasting");
 }
 END_TEST
 

@@ -109,12 +109,10 @@ static void lag(const char *value)
 static int list(void)
 {
 	struct key_filter filter = filter_of("attr.label=s");
-	struct key_page page;
-	int rc = key_list(connection, &filter, 0, 10, &page, &err);
+	struct listing listed;
+	int rc = list_page(connection, &filter, 0, 10, &listed);
 
 	key_filter_done(&filter);
-	if (!rc)
-		key_page_done(&page);
 	return rc;
 }
 
@@ -225,7 +223,7 @@ END_TEST
 
 START_TEST(who_came_back_meanwhile_takes_part)
 {
-	struct key_page page;
+	struct listing listed;
 
 	make_alice();
 	fault(second.hsm_id, true);
@@ -233,10 +231,9 @@ START_TEST(who_came_back_meanwhile_takes_part)
 	machine.while_asleep = come_back;
 	look();
 	succeed(generate());
-	page = list_keys("attr.label=new");
-	ck_assert_uint_eq(page.count, 1);
-	ck_assert_int_eq(page.keys[0].cluster_coverage, COVERAGE_FULL);
-	key_page_done(&page);
+	listed = list_keys("attr.label=new");
+	ck_assert_uint_eq(listed.page.count, 1);
+	ck_assert_int_eq(listed.keys[0].cluster_coverage, COVERAGE_FULL);
 }
 END_TEST
 

@@ -171,10 +171,11 @@ static int by_reference(const void *reference, const void *key)
  */
 static bool adds_key(const struct plan *plan, const char *name)
 {
-	const uint64_t reference = strtoull(name, NULL, 16);
-	const struct plan_key *key =
-	    array_find(&reference, plan->keys, plan->n_keys, sizeof(*key), by_reference);
+	const struct plan_key *key = NULL;
+	uint64_t reference;
 
+	if (key_reference_parse(name, &reference, NULL))
+		key = array_find(&reference, plan->keys, plan->n_keys, sizeof(*key), by_reference);
 	return key && key->copy == 0 && route_moves(plan->decisions[key->decision].route);
 }
 
