@@ -25,7 +25,9 @@ static uint64_t described_reference(const struct verification *verification, con
 	uint64_t reference = 0;
 
 	text = skip_text(text, "CloudHSM key ");
-	text = skip_text(text ? verify_parse_reference(text, &reference) : NULL, " of ");
+	if (!text || !key_reference_parse(text, &reference, &text))
+		return 0;
+	text = skip_text(text, " of ");
 	return skip_text(skip_text(text, verification->source.id), " (") ? reference : 0;
 }
 

@@ -93,7 +93,7 @@ static void pair_by_results(
 		uint64_t reference = 0;
 
 		if (original->key && !original->partner && runbook_result &&
-		    verify_parse_reference(runbook_result->new_reference, &reference))
+		    key_reference_parse(runbook_result->new_reference, &reference, NULL))
 			copy = find_unmatched(&verification->destination, pairing, reference);
 		if (copy && key_differences(original->key, copy->key, facts) == 0)
 			key_pair(original, copy);

@@ -48,11 +48,12 @@ static const char *next_field(struct pool *pool, const char **at)
 static void read_copies(struct verification *verification, const char *path)
 {
 	for (const char *line = read_record(verification, path), *end;
-	     (end = strchr(line, '\n')) != NULL; line = end + 1) {
+	    (end = strchr(line, '\n')) != NULL; line = end + 1) {
 		struct recorded_copy record = {0};
-		const char *rest = verify_parse_reference(line, &record.original);
+		const char *rest;
 
-		if (rest && *rest == ' ' && verify_parse_reference(rest + 1, &record.copy))
+		if (key_reference_parse(line, &record.original, &rest) && *rest == ' ' &&
+		    key_reference_parse(rest + 1, &record.copy, &rest))
 			*POOL_ADD(&verification->pool, verification->recorded_copies,
 			    verification->n_recorded_copies) = record;
 	}
@@ -90,7 +91,7 @@ static void read_finished_item(
 	if (strcmp(destination, current_destination) != 0) {
 		add_other_destination(verification, destination);
 	} else if (plan->kind == DESTINATION_KMS && starts_with(item, "key:") &&
-		   verify_parse_reference(item + strlen("key:"), &reference)) {
+		   key_reference_parse(item + strlen("key:"), &reference, NULL)) {
 		struct planned_key *key = FIND_REFERENCE(plan->keys, plan->n_keys, reference);
 		struct kms_key *copy;
 		const char *fingerprint = next_field(pool, &line);
@@ -126,7 +127,7 @@ static void read_finished_items(struct verification *verification, const char *s
 		: or_empty(verification->destination.id);
 
 	for (const char *line = read_record(verification, path), *end;
-	     (end = strchr(line, '\n')) != NULL; line = end + 1)
+	    (end = strchr(line, '\n')) != NULL; line = end + 1)
 		read_finished_item(verification, line, destination);
 }
 

@@ -6,11 +6,8 @@
 #include "json/json.h"
 #include "localhsm/api-kms.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-
-#define HEX_DIGITS "0123456789abcdefABCDEF"
 
 static bool parse_text_attribute(
     struct key_view *view, enum key_attribute attribute, const char *text)
@@ -134,17 +131,6 @@ void verify_compare_material(struct verification *verification, struct row *row,
 bool verify_is_kms_user_key(const struct key_record *key)
 {
 	return strcmp(key->owner, KMS_USER) == 0;
-}
-
-const char *verify_parse_reference(const char *text, uint64_t *reference)
-{
-	char *end;
-
-	if (strncmp(text, "0x", 2) != 0 || strspn(text + 2, HEX_DIGITS) == 0)
-		return NULL;
-	errno = 0;
-	*reference = strtoull(text, &end, 16);
-	return errno == 0 ? end : NULL;
 }
 
 bool verify_is_plain_word(const char *text)

@@ -102,7 +102,7 @@ static void read_row(struct verification *verification, struct table *table)
 		}
 	}
 	bytes_done(&cell);
-	if (verify_parse_reference(cells[OLD_REFERENCE], &reference))
+	if (key_reference_parse(cells[OLD_REFERENCE], &reference, NULL))
 		*POOL_ADD(&verification->pool, verification->runbook_results,
 		    verification->n_runbook_results) = (struct runbook_result){
 		    reference, cells[NEW_REFERENCE], cells[RESULT], cells[PROOF], cells[DETAIL]};
@@ -301,7 +301,7 @@ static const char *choose_results(struct verification *verification, const char 
 	const char *name = "", *path;
 
 	for (const char *at = or_empty(verification->request.lists);
-	     (at = strstr(at, "lists-")) != NULL; at++)
+	    (at = strstr(at, "lists-")) != NULL; at++)
 		name = pool_format(&verification->pool, "%.*s", (int)strcspn(at, "/"), at);
 	path = path_in_plan_directory(verification, "result", name, "csv");
 	return file_exists(path) && strstr(name, mode)
