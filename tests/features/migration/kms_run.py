@@ -98,7 +98,7 @@ class KmsKeyTest(SmallEstate):
                              f"didn't create their KMS keys.*\n +key:0x\\w+ is in {theirs}")
             row, = self.rows().values()
             self.assertIn("didn't create the KMS key", row["detail"])
-        self.migrate("--repair", f"key:{row['old-reference']}", "--allow-duplicates")
+        self.migrate("--repair", f"key:{int(row['old-reference'], 16)}", "--allow-duplicates")
         self.assertNotEqual(self.rows()[row["old-reference"]]["new-reference"], theirs)
 
     def test_an_interrupted_import_stays_revoked(self):
