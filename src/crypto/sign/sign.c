@@ -17,8 +17,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define ORDER_MAX 66 /* bytes of the order of P-521 */
-
 enum direction { SIGN, VERIFY };
 
 static bool is_key_of(enum sign_mechanism mechanism, const EVP_PKEY *key)
