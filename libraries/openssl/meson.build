@@ -8,7 +8,7 @@ openssl_kinds = {
 }
 if cc.has_header_symbol('openssl/engine.h', 'IMPLEMENT_DYNAMIC_BIND_FN', dependencies: openssl) and cc.has_function(
     'ENGINE_set_RSA', dependencies: openssl)
-  openssl_kinds += {'engine': ['engines-3', files('engine.c', 'engine-ec.c', 'engine-rsa.c')]}
+  openssl_kinds += {'engine': ['engines-3', files('engine.c', 'engine-ec.c', 'engine-rsa.c', 'engine-warning.c')]}
 else
   # scripts/package repeats this warning, which must fit on one line.
   warning('The build omits the OpenSSL engine, because this OpenSSL has no ENGINE API. The OpenSSL provider is still ' +

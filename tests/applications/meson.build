@@ -56,6 +56,11 @@ if 'engine' in openssl_modules and not is_sanitized
   test('runbooks/published/classic-ca', bash, args: [tests / 'runbooks' / 'published.sh', 'classic-ca'],
     depends: openssl_tested, env: openssl_env, suite: ['runbooks', 'long'], timeout: 120)
 endif
+unsanitized += [[foreign_host, ['applications/engine-start']]]
+if 'engine' in openssl_modules and not is_sanitized
+  test('applications/engine-start', bash, args: [files('engine-start.sh'), 'engine'], depends: openssl_tested,
+    env: openssl_env, suite: ['applications', 'openssl'], timeout: 180)
+endif
 foreach name : ['error-queue', 'exit-handler', 'reference-bypass']
   helper = executable(name, name + '.c',
     dependencies: [openssl, p11_kit.partial_dependency(compile_args: true, includes: true),

@@ -128,9 +128,10 @@ signs ec -sha1
 fails_with FIPS decrypts rsa
 oaep=(rsa -pkeyopt rsa_padding_mode:oaep -pkeyopt rsa_oaep_md:sha256)
 if [ "$way" = engine ]; then
-	# One OAEP block in 256 starts like a PKCS #1 v1.5 block, which the engine decrypts.
-	four_times() { "$@" && "$@" && "$@" && "$@"; }
-	fails_with 'Use the PKCS #11 library for OAEP' four_times decrypts "${oaep[@]}"
+	for hashes in sha1:sha1 sha256:sha1 sha224:sha384 sha512:sha512 sha512-256:sha256 sha3-256:sha3-384; do
+		fails_with 'Use the PKCS #11 library for OAEP' decrypts "${oaep[@]}" -pkeyopt "rsa_oaep_md:${hashes%:*}" \
+			-pkeyopt "rsa_mgf1_md:${hashes#*:}"
+	done
 else
 	decrypts "${oaep[@]}"
 fi
@@ -224,6 +225,23 @@ if [ "$way" = engine ]; then
 	signs made
 	decrypts made
 	fails_with 'Error signing' openssl dgst -sign made.key -out sig data
+
+	step 'a raw block can begin with zeros'
+	for zeros in 0 1 2 224 255; do
+		{ head -c $zeros /dev/zero && printf "%0$((256 - zeros))d" 7; } >data
+		decrypts made -pkeyopt rsa_padding_mode:none
+	done
+
+	step 'an OAEP block that begins like PKCS #1 v1.5 is refused'
+	/usr/bin/python3 - >data <<-'END'
+		import ctypes, sys
+		crypto, block = ctypes.CDLL("libcrypto.so.3"), ctypes.create_string_buffer(256)
+		while block.raw[1] != 2 or block.raw[-49] == 0:
+		    assert crypto.RSA_padding_add_PKCS1_OAEP(block, 256, b"text", 4, None, 0)
+		sys.stdout.buffer.write(block.raw)
+	END
+	fails_with 'does not support OAEP padding' decrypts made -pkeyopt rsa_padding_mode:none
+	echo text >data
 
 	step 'RSA_private_decrypt, which the openssl program does not call, refuses OAEP'
 	openssl pkeyutl -encrypt -pubin -inkey made.pub -pkeyopt rsa_padding_mode:oaep -in data -out secret
