@@ -1,6 +1,7 @@
 /* This file implements the PKCS #11 functions that find, read, change, and delete objects. */
 #include "base/guess.h"
 #include "libraries/pkcs11/attribute.h"
+#include "libraries/pkcs11/binding.h"
 #include "libraries/pkcs11/certificate-store.h"
 #include "libraries/pkcs11/missing-certificate.h"
 #include "libraries/pkcs11/handle.h"
@@ -157,6 +158,13 @@ static struct result refuse_change(CK_ATTRIBUTE_TYPE type)
 	    attribute == ATTR_TRUSTED ||
 	    (attribute != ATTR_COUNT && (key_attribute_rows[attribute].traits & SET_BY_OWNER));
 
+	if (type == CKA_ID && binding_find() == BINDING_SUNPKCS11)
+		return refuse(CKR_FUNCTION_NOT_SUPPORTED,
+		    "On CloudHSM, C_SetAttributeValue can't set a key's CKA_ID. SunPKCS11 makes "
+		    "this call to store a certificate for an existing key, such as a CA's "
+		    "reply" FIX
+		    "Use the JCE provider instead of SunPKCS11 to create the key and to import the "
+		    "reply. 'Certificates from a CA' in localhsm-jce(7) has the keytool commands");
 	return refuse(CKR_FUNCTION_NOT_SUPPORTED,
 	    "On CloudHSM, C_SetAttributeValue can't change a key's %s" FIX "%s",
 	    attribute_name(type).text,

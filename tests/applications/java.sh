@@ -30,6 +30,15 @@ zip -q a.jar data
 jarsigner "${store[@]}" a.jar jk >jarsigner.log 2>&1 || fail "$(cat jarsigner.log)"
 jarsigner -verify a.jar | grep -q '^jar verified' || fail 'its signature does not verify'
 
+step "the advice about a CA's reply"
+keytool -certreq "${store[@]}" -alias jk -file jk.csr
+openssl req -x509 -newkey ec -pkeyopt group:P-256 -nodes -keyout ca.key -subj /CN=issuer -out ca.crt 2>/dev/null
+openssl x509 -req -in jk.csr -CA ca.crt -CAkey ca.key 2>/dev/null | cat - ca.crt >reply.pem
+! localhsm run --network -- keytool -importcert "${store[@]}" -alias jk -noprompt -file reply.pem >/dev/null 2>summary ||
+	fail 'keytool imported the reply'
+grep -q "Fix: Use the JCE provider.*'Certificates from a CA'" summary || fail "$(cat summary)"
+jarsigner "${store[@]}" a.jar jk >jarsigner.log 2>&1 || fail "the key is no longer usable: $(cat jarsigner.log)"
+
 step 'the advice about AES-GCM'
 key generate-symmetric aes --label data --key-length-bytes 32 --attributes encrypt=true decrypt=true
 cat >Advice.java <<'END'

@@ -11,8 +11,8 @@ from jce import JAR, JDK, JVM, USER, JavaTest
 from lab import ALICE, PASSWORD
 
 PAGE = Path(__file__).resolve().parents[2] / "docs/man/localhsm-jce.7.md"
-KEYTOOL = ('keytool -providerpath "$LOCALHSM_JCE_JAR" '
-           "-providerclass com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider")
+PROVIDER = "com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider"
+KEYTOOL = f'keytool -providerpath "$LOCALHSM_JCE_JAR" -providerclass {PROVIDER}'
 MAKE_CA = "openssl req -x509 -newkey ec -pkeyopt group:P-256 -nodes -keyout ca.key -subj /CN=issuer -out ca.crt"
 
 
@@ -102,6 +102,40 @@ class Advice(JavaTest):
         self.assertRegex(self.summary(generate + sign.replace("hsm.store", "NONE")),
                          r'"release" has no certificate.*\n  Fix: .*\'Certificates\' in localhsm-jce\(7\)')
         self.assert_works(generate + certify + add_and_sign + "jarsigner -verify app.jar | grep 'jar verified'")
+
+    def test_keytool_imports_the_reply_of_a_ca(self):
+        self.start("hsm2m")
+        request, import_reply = examples("Certificates from a CA")
+        self.assert_works(f"""{request}{MAKE_CA}
+            openssl x509 -req -in web.csr -CA ca.crt -CAkey ca.key | cat - ca.crt >reply.pem
+            {import_reply}hsm_keytool -list -v | grep 'Issuer: CN=issuer'""")
+
+    def test_signing_with_an_ec_key_in_the_jdk_tools_is_doubtful(self):
+        self.start("hsm2m")
+        self.estate.write("hsm.security", *examples("TLS with an EC key"))
+        self.estate.shell("zip app.jar hsm.security")
+        preferred = "-J-Djava.security.properties=hsm.security"
+
+        def run(options, name, *words):
+            return self.estate.run(
+                "localhsm", "run", "--network", *options, "--", f"{JDK}/bin/{name}", "-J-cp", f"-J{JAR}",
+                *(f"-J{option}" for option in JVM if option != "-ea"), *words, "-providerClass", PROVIDER,
+                "-keystore", "hsm.store", "-storetype", "CloudHSM", "-storepass", "changeit", env=USER)
+
+        done = run([], "keytool", "-genkeypair", "-alias", "code", "-keyalg", "EC", "-dname", "CN=code",
+                   "-keypass", "changeit")
+        self.assertEqual(0, done.status, done)
+        for name, *words in ("jarsigner", "app.jar", "code"), ("keytool", "-certreq", "-alias", "code"):
+            done = run([], name, *words)
+            self.assertEqual(1, done.status, done)
+            self.assertRegex(done.stderr, "Fix: Use an RSA key.*AWS doesn't support")
+            self.assertNotIn("provider.preferred", done.stderr)
+            done = run([], name, preferred, *words)
+            self.assertEqual(0, done.status, done)
+            self.assertRegex(done.stderr, r"\[doubtful-request\].*\n.*EC key.*Use an RSA key")
+            done = run(["--strict"], name, preferred, *words)
+            self.assertEqual(1, done.status, done)
+            self.assertRegex(done.stderr, "Cause: Strict mode rejects.*Use an RSA key")
 
     def test_keytool_cannot_set_a_label(self):
         self.start("hsm2m")

@@ -19,7 +19,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* This password is documented in docs/java.md, so that users can log in with cloudhsm-cli. */
+/* This password is documented in localhsm-jce(7), so that users can log in with cloudhsm-cli. */
 #define ADMIN_PASSWORD "Adm1n-pass!"
 
 /*
