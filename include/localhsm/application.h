@@ -123,7 +123,7 @@ bool application_watch_forks(struct application *application);
  * read-write lock. Call application_end() afterward to release the lock.
  *
  * A thread that holds this lock can call leniency_check() and similar functions without also
- * locking the mutex. Those functions decide whether to allow a request that AWS would reject.
+ * locking the mutex. Those functions decide whether to allow a request that AWS might reject.
  */
 void application_begin(struct application *application);
 void application_begin_exclusive(struct application *application);

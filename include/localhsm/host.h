@@ -153,7 +153,7 @@ struct host {
 	/* ID of the current command's entry in the journal, or 0 if it has none. */
 	int64_t entry;
 	/*
-	 * localhsm logs a warning when it allows something that AWS would reject. This array
+	 * localhsm logs a warning when it allows something that AWS might reject. This array
 	 * records which of those warnings were already logged. It is indexed by enum leniency_id.
 	 */
 	bool logged_leniencies[128];

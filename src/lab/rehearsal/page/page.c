@@ -126,8 +126,7 @@ static void put_uncertainty_facts(struct page *page, const struct rehearsal *reh
 	const size_t leniencies = rehearsal->leniencies.count;
 
 	if (leniencies > 0) {
-		page_say(page,
-		    "localhsm allowed %zu %s that AWS rejects or might reject. See the details.",
+		page_say(page, "localhsm allowed %zu %s that AWS might reject. See the details.",
 		    leniencies, plural(leniencies, "type of operation", "types of operations"));
 		page_fact(page, "Might fail");
 	}
