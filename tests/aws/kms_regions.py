@@ -70,6 +70,10 @@ class RegionTest(ArnCase):
         refusal = self.estate.run("localhsm", "kms", "describe-key", "--region", "us-gov-west-1", "--key-id",
                                   arn.replace("aws-us-gov", "aws"), env={"LOCALHSM_ERROR_DETAIL": "1"})
         self.assertRegex(refusal.stderr, r"(?s)NotFoundException.*begin with 'arn:aws-us-gov:'")
+        policy = kms.get_key_policy(KeyId=arn, PolicyName="default")["Policy"].replace("aws-us-gov", "aws")
+        refusal = self.estate.run("localhsm", "kms", "put-key-policy", "--region", "us-gov-west-1", "--key-id", arn,
+                                  "--policy", policy, env={"LOCALHSM_ERROR_DETAIL": "1"})
+        self.assertRegex(refusal.stderr, r"(?s)MalformedPolicyDocumentException.*begin with 'arn:aws-us-gov:'")
         self.assertEqual(f"arn:aws-us-gov:iam::{FIRST}:user/admin",
                          self.client("sts", "us-gov-west-1").get_caller_identity()["Arn"])
         classic = self.client("cloudhsm", "us-gov-west-1")
