@@ -1,5 +1,5 @@
 /*
- * Records when a client last connected to each cluster. Two times are stored: one for any client,
+ * Records when a client last used each cluster. Two times are stored: one for any client,
  * and one for Client SDK 3 clients only.
  */
 #include "topology/topology.h"

@@ -143,8 +143,8 @@ MUST_CHECK int topology_forget_outages(
 enum client_sdk { CLIENT_ANY_SDK, CLIENT_SDK3 };
 
 /*
- * Sets *at to the time when a client last connected to the cluster, or to 0 if no client has
- * connected. The time is from store_monotonic_now(). Call this inside a transaction.
+ * Sets *at to the time when a client last used the cluster, or to 0 if no client has used
+ * it. The time is from store_monotonic_now(). Call this inside a transaction.
  */
 MUST_CHECK int topology_last_use(struct store *store, const char *cluster_id, enum client_sdk sdk,
     int64_t *at, struct error *err);
