@@ -147,7 +147,8 @@ int origin_save(struct estate *estate, const char *cluster_id, int64_t frozen,
 	if (rc == 0)
 		rc = store_origin_put(estate->store, frozen, bytes_text(&text), err);
 	bytes_done(&text);
-	return rc != 0 ? rc : record_copy(estate, COPY_BACKUP, cluster_id, origin, err);
+	return rc != 0 || !cluster_id ? rc
+				      : record_copy(estate, COPY_BACKUP, cluster_id, origin, err);
 }
 
 /* Reporting that a new HSM was restored from a backup of an inconsistent cluster */
@@ -222,8 +223,13 @@ int origin_record_restore(struct estate *estate, const struct cluster_row *clust
 	struct backup_origin origin;
 	char *text = NULL;
 	bool lacked_nothing;
-	int rc = store_origin_get(estate->store, backup->partition, &text, err);
+	int rc;
 
+	/* An HSM that is restored from its own backup loses nothing. */
+	if (cluster_state_is_migrating(cluster->state) &&
+	    strcmp(backup->backup_id, cluster->rollback_backup) != 0)
+		return 0;
+	rc = store_origin_get(estate->store, backup->partition, &text, err);
 	if (rc != 0 || !text)
 		return rc;
 	rc = origin_parse(text, &origin, err);

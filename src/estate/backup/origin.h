@@ -18,7 +18,7 @@ struct backup_origin {
 
 /*
  * Records that a new backup was made from inconsistent HSMs, and reports this in the log and in the
- * journal. 'frozen' is the ID of the partition that contains the backup's data.
+ * journal, unless 'cluster_id' is NULL. 'frozen' is the ID of the backup's partition.
  */
 MUST_CHECK int origin_save(struct estate *estate, const char *cluster_id, int64_t frozen,
     const struct backup_origin *origin, struct error *err);

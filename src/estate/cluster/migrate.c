@@ -1,8 +1,8 @@
 /*
  * A migration in place, from hsm1.medium to hsm2m.medium: one HSM after the other is replaced at
  * its address, after a backup of it, while the cluster takes few changes. A rollback goes the same
- * way: during the migration from each HSM's own backup, and later from the one that was taken
- * first. It begins on request, when an HSM breaks, or if the clients do not meet the prerequisites.
+ * way: during the migration from each HSM's own backup, and later from the last backup of the old
+ * type. It begins on request, when an HSM breaks, or if the clients do not meet the prerequisites.
  */
 #include "estate/private.h"
 
@@ -208,17 +208,26 @@ static int enter_rollback(
 	return rc == 0 ? enter(estate, cluster, state, err) : rc;
 }
 
-/* An HSM that was never replaced has nothing to be rolled back. */
+/*
+ * According to hsm1-to-hsm2-migration in the CloudHSM User Guide, a rollback on request uses the
+ * latest backup of the original HSM type, and a rollback during the migration changes no contents.
+ * Strict mode assumes that this backup is no better than the first, which copies the worst HSM.
+ */
 int estate_begin_rollback(struct estate *estate, struct cluster_row *cluster, struct error *err)
 {
-	struct backup_row backup;
-	bool found = false;
-	int rc = find_backup(estate, cluster->rollback_backup, &backup, &found, err);
+	struct backup_row backup = {.type = HSM_TYPE_HSM2M_MEDIUM};
+	bool found = true;
+	int rc = 0;
 
+	for (size_t i = 0; rc == 0 && found && backup.type != HSM_TYPE_HSM1_MEDIUM; i++)
+		rc = store_backup_newest_of(
+		    estate->store, cluster->cluster_id, i, &backup, &found, err);
 	if (rc == 0 && !found)
 		rc = error_raisef(err, ERR_API_INVALID_REQUEST,
 		    "Backup '%s', which cluster '%s' would be rolled back to, has been deleted.",
 		    cluster->rollback_backup, cluster->cluster_id);
+	if (rc == 0 && cluster->state != CLUSTER_MODIFY_IN_PROGRESS && !estate_is_strict(estate))
+		memcpy(cluster->rollback_backup, backup.backup_id, sizeof(backup.backup_id));
 	return rc == 0 ? enter_rollback(estate, cluster, CLUSTER_ROLLBACK_IN_PROGRESS, err) : rc;
 }
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Tests how backups, new HSMs, and in-place migrations treat a cluster whose HSMs have different contents.
 
-In strict mode, they copy the most outdated HSM. Otherwise, they prefer an HSM that has missed no change.
+In strict mode, they copy the most outdated HSM. Otherwise, they copy the HSM that lacks the least.
 """
 
 import contextlib
@@ -331,6 +331,20 @@ class Lenient(CopyTest):
         self.assertEqual(self.coverage("carol", self.clone()), "full")
         self.assertNamed(2)
 
+    def test_a_deleted_hsm_is_backed_up_unless_another_lacks_nothing(self):
+        for index, has_own_user in itertools.product(range(2), (False, True)):
+            with self.subTest(index=index, has_own_user=has_own_user):
+                self.begin("off")
+                with self.missed_by(index):
+                    self.estate.make_users("carol", "dave")
+                if has_own_user:
+                    with self.missed_by(1 - index):
+                        self.estate.make_users("erin")
+                self.api("delete-hsm", "--cluster-id", self.cluster, "--hsm-id", self.hsms()[index])
+                clone = self.clone()
+                self.assertEqual([self.coverage(name, clone) for name in ("carol", "erin")],
+                                 [None, "full"] if has_own_user else ["full", None])
+
     def test_leniency_is_reported_without_a_journal_entry(self):
         self.begin("off")
         self.make_carol(1)
@@ -373,6 +387,36 @@ class InPlace(CopyTest):
                 before = self.backups()
                 self.modify()
                 self.assertCountEqual(self.backups(), [*before, "hsm1.medium", "hsm1.medium", "hsm2m.medium"])
+
+    def test_late_rollback_restores_the_latest_backup_of_the_original_type(self):
+        for index, coverage, lost in (0, "full", []), (1, None, [("user", "carol")]):
+            with self.subTest(index):
+                self.begin("off")
+                with self.missed_by(index):
+                    self.estate.make_users("carol")
+                self.modify()
+                self.modify("hsm1.medium")
+                self.assertEqual((self.coverage("carol"), self.lost("rollback")), (coverage, lost))
+
+    def test_a_connection_that_lasts_counts_as_use(self):
+        self.begin("off")
+        with lab.LiveSession(self.estate) as session:
+            session.ask(f"login --username alice --role crypto-user --password {PASSWORD}")
+            self.advance("8d")
+            session.ask("key list")
+        self.modify()
+        self.assertEqual(self.api("describe-clusters")["Clusters"][0]["HsmType"], "hsm2m.medium")
+
+    def test_a_lasting_connection_of_cloudhsm_mgmt_util_counts_as_use_of_sdk3(self):
+        self.begin("off", "sdk3")
+        self.estate.shell(f"""
+            {{ echo 'loginHSM CO admin {PASSWORD}'
+              until grep -qs 'loginHSM success on server 1' output; do sleep 0.1; done
+              localhsm clock advance --by 8d >/dev/null
+              printf 'listUsers\\nquit\\n'
+            }} | cloudhsm_mgmt_util /opt/cloudhsm/etc/cloudhsm_mgmt_util.cfg >output""")
+        self.modify()
+        self.assertIn("Client SDK 3", self.api("describe-clusters")["Clusters"][0]["StateMessage"])
 
     def test_early_rollback_restores_the_contents_of_each_hsm(self):
         for strict, index in (("on", 0), ("on", 1), ("off", 1)):

@@ -203,8 +203,27 @@ START_TEST(new_hsm_never_gets_a_key_without_its_owner)
 	succeed(user_delete(connection, "alice", ROLE_CRYPTO_USER, NULL, &err));
 	lose(NULL);
 	third = create_hsm(first.cluster_id, "us-east-1a");
-	ck_assert_int_eq(has_user(third.eni_ip, "alice"), holder == &first);
-	expect_same_keys(third.eni_ip, first.eni_ip, holder == &first);
+	ck_assert(has_user(third.eni_ip, "alice"));
+	expect_same_keys(third.eni_ip, holder->eni_ip, 1);
+}
+END_TEST
+
+/* A deleted user and a deleted key don't count as items that the other HSM lacks. */
+START_TEST(new_hsm_gets_neither_a_deleted_user_nor_that_users_keys)
+{
+	const struct hsm_view *stale = _i ? &first : &second, *other = _i ? &second : &first;
+	struct hsm_view third;
+
+	switch_to("alice", ROLE_CRYPTO_USER);
+	make_key("own");
+	lose(stale);
+	drop_key("attr.label=own");
+	switch_to("admin", ROLE_ADMIN);
+	succeed(user_delete(connection, "alice", ROLE_CRYPTO_USER, NULL, &err));
+	lose(NULL);
+	third = create_hsm(first.cluster_id, "us-east-1a");
+	ck_assert(!has_user(third.eni_ip, "alice"));
+	expect_same_keys(third.eni_ip, other->eni_ip, 0);
 }
 END_TEST
 
@@ -392,6 +411,52 @@ START_TEST(new_hsm_never_combines_the_users_of_two_hsms)
 }
 END_TEST
 
+/* Each run gives one HSM a less serious loss than the other, and expects a copy of that HSM. */
+START_TEST(users_count_before_deletions_and_deletions_before_other_changes)
+{
+	const struct hsm_view *better = _i % 2 ? &first : &second,
+			      *worse = _i % 2 ? &second : &first;
+	const bool misses_user = _i < 2;
+	struct hsm_view third;
+
+	succeed(create("dora", ROLE_CRYPTO_USER, NULL));
+	lose(better);
+	succeed(user_change_password(connection, "alice", ROLE_CRYPTO_USER, &password, NULL, &err));
+	succeed(set_value(QUORUM_CLUSTER, 2));
+	lose(misses_user ? better : worse);
+	succeed(user_delete(connection, "dora", ROLE_CRYPTO_USER, NULL, &err));
+	lose(misses_user ? worse : NULL);
+	succeed(create("finn", ROLE_CRYPTO_USER, NULL));
+	lose(NULL);
+	third = create_hsm(first.cluster_id, "us-east-1a");
+	ck_assert(has_user(third.eni_ip, "finn"));
+	ck_assert_int_eq(has_user(third.eni_ip, "dora"), misses_user);
+}
+END_TEST
+
+START_TEST(a_repaired_hsm_is_as_good_as_any)
+{
+	const struct hsm_view *repaired = _i ? &first : &second, *other = _i ? &second : &first;
+	struct hsm_view third;
+
+	succeed(add_anchor(client_ca));
+	lose(repaired);
+	succeed(mtls_deregister(connection, 1, NULL, &err));
+	succeed(set_value(QUORUM_CLUSTER, 2));
+	lose(other);
+	succeed(mtls_deregister(connection, 1, NULL, &err));
+	succeed(set_value(QUORUM_CLUSTER, 2));
+	succeed(set_value(QUORUM_CLUSTER, 1));
+	lose(NULL);
+	succeed(set_value(QUORUM_CLUSTER, 1));
+	lose(other);
+	succeed(add_anchor(p384_root));
+	lose(NULL);
+	third = create_hsm(first.cluster_id, "us-east-1a");
+	expect_anchors(third.eni_ip, p384_root, NULL);
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("client-gather");
@@ -414,6 +479,10 @@ int main(void)
 	tcase_add_test(tests, new_hsm_enforces_mutual_tls_although_the_first_hsm_missed_the_change);
 	tcase_add_loop_test(tests, new_hsm_lacks_an_anchor_that_only_one_hsm_deregistered, 0, 2);
 	tcase_add_loop_test(tests, new_hsm_never_combines_the_users_of_two_hsms, 0, 2);
+	tcase_add_loop_test(tests, new_hsm_gets_neither_a_deleted_user_nor_that_users_keys, 0, 2);
+	tcase_add_loop_test(
+	    tests, users_count_before_deletions_and_deletions_before_other_changes, 0, 4);
+	tcase_add_loop_test(tests, a_repaired_hsm_is_as_good_as_any, 0, 2);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }
