@@ -268,11 +268,49 @@ class QuorumOrderTest(ApplyTest):
         self.assert_rejected(self.declare(user=3, quorum=2), "would be 3, but it can't exceed")
         self.assertEqual(self.estate.lab_command("status").data["clusters"], [])
         self.apply(self.declare(user=3))
-        for declared in [self.declare(quorum=2)], [self.declare(), {**self.declare("clone", quorum=2), "source": "ci"}]:
+        clone = {**self.declare("clone", user=3, quorum=2), "source": "ci"}
+        for declared in [self.declare(quorum=2)], [self.declare(), clone]:
             refusal = self.run_apply(declared).data
             self.assertIn("would be 3, but it can't exceed", refusal)
             self.assertNotIn("Earlier changes", refusal)
         self.assertEqual(self.apply(self.declare(user=2, quorum=2))[:2], (0, 2))
+
+
+class CloneTest(ApplyTest):
+    CAROL = {"username": "carol", "role": "crypto-user", "password": lab.PASSWORD}
+
+    def setUp(self):
+        super().setUp()
+        self.estate.lab_command("set", "password-cost", "fast")
+        self.source = cluster([secret_key("aes", {"key-length-bytes": 16})],
+                              {"admin-mfa": True, "quorum-values": {"user": 2, "quorum": 2}})
+        self.source["users"].append({"username": "admin2", "role": "admin", "password": lab.PASSWORD})
+        self.clone = {"name": "clone", "source": "ci", "admin-password": lab.PASSWORD, "users": [self.CAROL]}
+
+    def assert_cloned(self):
+        report = self.run_apply([self.source, self.clone]).data
+        self.assertEqual([(item["cluster"], item["kind"]) for item in report["items"]],
+                         [("ci", "cluster"), ("clone", "cluster"), *[("ci", "user")] * 3, ("ci", "key"),
+                          *[("ci", "quorum-value")] * 2, ("clone", "user")])
+        differences = self.estate.run("localhsm", "compare", "ci", "clone").data["differences"]
+        self.assertEqual({each["kind"] for each in differences}, {"user", "quorum-value"})
+        self.assertEqual([each["name"] for each in differences if each["kind"] == "user"], ["carol"])
+        self.assertEqual(self.apply(self.source, self.clone)[:2], (0, 0))
+
+    def test_clone_has_the_users_and_keys_of_a_new_source_and_its_own_users(self):
+        self.assert_cloned()
+
+    def test_clone_can_be_added_to_a_source_that_already_has_a_quorum(self):
+        self.apply(self.source)
+        self.assert_cloned()
+
+    def test_clone_that_contradicts_its_source_is_rejected_before_any_change(self):
+        self.apply(self.source)
+        for fields, message in (({"admin-password": "An0ther-Pass"}, "must match the admin password"),
+                                ({"users": [{**self.CAROL, "username": "admin2"}]}, "has the role admin")):
+            refusal = self.run_apply([self.source, {**self.clone, **fields}]).data
+            self.assertIn(message, refusal)
+            self.assertNotIn("Earlier changes", refusal)
 
 
 class CertificateStorageTest(ApplyTest):

@@ -425,14 +425,14 @@ class WalkTest(LabTest):
         self.estate.lab_command("clock", "advance", "--by", "1h")
         self.assertEqual(2, world.apply().data["created"])
 
-    def test_outage_that_blocks_the_key_of_a_new_clone_is_reported(self):
+    def test_new_clone_gets_its_key_although_the_source_has_an_outage(self):
         world = self.start()
         del world.declared["kms"]
         self.cause("delete_cluster green", "start_outage blue")
-        refused = world.apply()
-        self.assertRefused(refused, re.compile("can't be copied while"))
-        self.follow(refused.data)
-        self.assertEqual(1, world.apply().data["created"])
+        result = world.apply()
+        self.assertEqual(0, result.status, result)
+        self.assertIn(("green", "key", "created"),
+                      [(item["cluster"], item["kind"], item["action"]) for item in result.data["items"]])
 
     def test_locked_admin_and_wrong_ca_file_are_reported(self):
         world = self.start()
