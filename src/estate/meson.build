@@ -2,6 +2,7 @@
 
 sources = files(
   'account.c',
+  'awaited.c',
   'clock.c',
   'complete.c',
   'estate.c',

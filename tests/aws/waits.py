@@ -114,24 +114,86 @@ class DefaultLagTest(EndpointTest):
         cluster, = self.own.lab_command("cloudhsmv2", "describe-clusters").answer["Clusters"]
         return {hsm["State"] for hsm in cluster["Hsms"]}
 
-    def test_an_early_request_says_what_to_wait_for(self):
-        hsm = self.add_hsm()
-        early = "localhsm", "cloudhsmv2", "delete-cluster", *self.target
-        hint = " ".join(self.own.run(*early, env={"LOCALHSM_ERROR_DETAIL": "1"}).stderr.split())
-        self.assertRegex(hint, f"{hsm} is still being created.* wait.*'localhsm set lag none'")
-        under_run = " ".join(self.own.run("localhsm", "run", "--network", "--", *early).stderr.split())
-        self.assertIn(f"{hsm} is still being created", under_run)
+    def call(self, *words):
+        return self.own.lab_command(*words).answer
+
+    def hint(self, *words):
+        result = self.own.run("localhsm", *words, env={"LOCALHSM_ERROR_DETAIL": "1"})
+        self.assertNotEqual(0, result.status)
+        return " ".join(result.stderr.split())
+
+    def create_cluster(self, region):
+        return self.call("cloudhsmv2", "create-cluster", "--region", region, "--hsm-type", "hsm2m.medium", "--mode",
+                         "FIPS", "--subnet-ids", "subnet-0123abc" + region[-1])["Cluster"]["ClusterId"]
+
+    def cluster_states(self, region, *options):
+        clusters = self.call("cloudhsmv2", "describe-clusters", "--region", region, *options)["Clusters"]
+        return {cluster["ClusterId"]: cluster["State"] for cluster in clusters}
+
+    def key_state(self, key, region):
+        return self.call("kms", "describe-key", "--region", region, "--key-id", key)["KeyMetadata"]["KeyState"]
+
+    def test_a_describe_call_hastens_only_what_it_asks_about(self):
+        self.own.lab_command("set", "lag", "realistic")  # The operations then don't end by themselves.
+        hsm, near, far = self.add_hsm(), self.create_cluster("us-east-1"), self.create_cluster("us-west-2")
+        self.own.lab_command("set", "lag", "short")
+        only_near = "--filters", f"clusterIds={near},states=UNINITIALIZED"
+        self.assertEqual({near: "UNINITIALIZED"}, poll(lambda: self.cluster_states("us-east-1", *only_near))[-1])
+        poll(lambda: self.call("cloudhsmv2", "describe-backups"))
+        poll(lambda: self.call("kms", "describe-custom-key-stores"))
+        self.assertEqual({far: "CREATE_IN_PROGRESS"}, self.cluster_states("us-west-2"))
+        hsms = self.call("cloudhsmv2", "describe-clusters", "--query", "Clusters[].Hsms[]")
+        self.assertEqual(["CREATE_IN_PROGRESS"], [each["State"] for each in hsms if each["HsmId"] == hsm])
+
+    def test_a_backups_copy_needs_polls_in_its_own_region(self):
+        def states(region):
+            return self.call("cloudhsmv2", "describe-backups", "--region", region, "--query", "Backups[].BackupState")
+
+        self.call("cloudhsmv2", "copy-backup-to-region", "--backup-id", self.own.newest_backup(),
+                  "--destination-region", "us-west-2")
+        poll(lambda: (states("us-east-1"), self.cluster_states("us-west-2")))
+        self.assertEqual([["CREATE_IN_PROGRESS"]] * 2 + [["READY"]], poll(lambda: states("us-west-2")))
+
+    def test_a_replica_needs_its_own_polls_but_a_new_primary_region_is_one_operation(self):
+        key = self.call("kms", "create-key", "--multi-region")["KeyMetadata"]["KeyId"]
+        self.call("kms", "replicate-key", "--key-id", key, "--replica-region", "us-west-2")
+        poll(lambda: self.key_state(key, "us-east-1"))
+        states = poll(lambda: self.key_state(key, "us-west-2"))
+        self.assertEqual(("Creating", "Enabled"), (states[0], states[-1]))
+        self.own.lab_command("kms", "update-primary-region", "--key-id", key, "--primary-region", "us-west-2")
+        poll(lambda: self.key_state(key, "us-west-2"))
+        self.assertEqual("Enabled", self.key_state(key, "us-east-1"))
+
+    def test_an_early_request_names_only_the_operation_that_was_in_the_way(self):
+        self.add_hsm()
+        cluster = self.create_cluster("us-east-1")
+        early = "cloudhsmv2", "create-hsm", "--cluster-id", cluster, "--availability-zone", "us-east-1a"
+        hint = self.hint(*early)
+        self.assertRegex(hint, f"{cluster} is still being created.* wait, repeat describe-clusters.*"
+                               "'localhsm set lag none'")
+        self.assertEqual((1, 1), (hint.count("is still"), hint.count("wait")))
+        under_run = " ".join(self.own.run("localhsm", "run", "--network", "--", "localhsm", *early).stderr.split())
+        self.assertIn(f"{cluster} is still being created", under_run)
         self.assertNotIn("set lag", under_run)
 
-    def test_the_way_to_wait_is_shown_even_if_many_operations_are_in_progress(self):
-        for _ in range(12):
-            key = self.own.lab_command("kms", "create-key").answer["KeyMetadata"]["KeyId"]
-            self.own.lab_command("kms", "rotate-key-on-demand", "--key-id", key)
-        hsm = self.add_hsm()
-        early = "localhsm", "cloudhsmv2", "delete-cluster", *self.target
-        hint = " ".join(self.own.run(*early, env={"LOCALHSM_ERROR_DETAIL": "1"}).stderr.split())
-        self.assertRegex(hint, f"{hsm} is still being created.*Other operations.* wait.*'localhsm set lag none'")
-        self.assertEqual(3, hint.count("is still being"))
+    def test_the_hint_names_a_deleted_hsm_or_its_backup_as_the_request_requires(self):
+        self.own.lab_command("set", "lag", "realistic")
+        for hsm in self.call("cloudhsmv2", "describe-clusters", "--query", "Clusters[].Hsms[].HsmId"):
+            self.call("cloudhsmv2", "delete-hsm", *self.target, "--hsm-id", hsm)
+        self.assertIn(f"HSM {hsm} is still being deleted", self.hint("cloudhsmv2", "delete-cluster", *self.target))
+        backup = self.own.newest_backup()
+        self.assertIn(f"Backup {backup} is still being created. To wait, repeat describe-backups",
+                      self.hint("cloudhsmv2", "delete-backup", "--backup-id", backup))
+
+    def test_an_unrelated_error_gets_no_advice_to_wait(self):
+        self.own.lab_command("set", "lag", "realistic")
+        self.add_hsm()
+        self.create_cluster("us-east-1")
+        for words in (("cloudhsmv2", "create-hsm", *self.target, "--availability-zone", "us-east-1f"),
+                      ("cloudhsmv2", "delete-cluster", *self.target),
+                      ("cloudhsmv2", "delete-cluster", "--cluster-id", "cluster-22222222222"),
+                      ("kms", "disable-key", "--key-id", "1234abcd-12ab-34cd-56ef-1234567890ab")):
+            self.assertNotRegex(self.hint(*words), "wait|is still", words)
 
     def test_an_early_request_to_cloudhsm_classic_says_how_to_wait(self):
         self.own.lab_command("set", "lag", "realistic")
@@ -233,6 +295,17 @@ class KeyStoreStatesTest(KeyStoreCase):
         self.assertEqual("Unavailable", self.state(key))
         self.estate.lab_command("set", "lag", "short")
         self.assertEqual("DISCONNECTED", poll(self.store_state)[-1])
+
+    def test_polling_a_key_finishes_the_connection_of_its_key_store(self):
+        store = self.make_store()
+        self.connect(store)
+        self.pass_time("5m")
+        key, _ = self.make_key(store)
+        self.kms.disconnect_custom_key_store(CustomKeyStoreId=store)
+        self.pass_time("1m")
+        self.connect(store)
+        self.estate.lab_command("set", "lag", "short")
+        self.assertEqual(["Unavailable"] * 2 + ["Enabled"], poll(lambda: self.state(key)))
 
     def test_a_failure_shows_only_after_connecting(self):
         store = self.make_store(password="Wrong-passw0rd")

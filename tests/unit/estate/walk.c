@@ -294,7 +294,7 @@ static void set_lag(void)
 
 static void count_poll(void)
 {
-	succeed(estate_count_poll(estate, &err));
+	succeed(estate_count_poll(estate, nullptr, &err));
 }
 
 /* An HSM whose creation failed has no task, so it would break a law if it stayed. */
