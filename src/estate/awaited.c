@@ -4,13 +4,13 @@
  * request omits selects every resource of the Region. A filter on states is ignored, because it
  * hides the resource for which the caller waits.
  */
-#include "estate/awaited.h"
+#include "estate/private.h"
 
 #include "base/array.h"
 #include "base/error.h"
-#include "estate/private.h"
 #include "json/json.h"
 #include "kms/kms.h"
+#include "localhsm/waits.h"
 
 #include <string.h>
 
