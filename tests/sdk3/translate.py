@@ -240,6 +240,20 @@ exit
                      f'echo "; {SINGLE} findKey"', "KMU=/opt/cloudhsm/bin/key_mgmt_util", SINGLE + "$(" * 99):
             self.assertEqual(self.translate(line + "\n", status=1), line + "\n")
 
+    def test_a_script_is_read_like_other_text_files(self):
+        script = "genSymKey -t 31 -s 32 -l clé\r\nfindKey -l clé\r\n"
+        expected = self.translate(script)
+        self.assertRegex(expected, "key generate-symmetric aes .*clé")
+        for command in "localhsm translate script", "localhsm translate <script":
+            for encoding in "utf-8", "utf-16-le", "utf-16-be":
+                self.estate.write("script", f"\ufeff{script}".encode(encoding))
+                self.assertEqual(self.estate.shell(command).stdout, expected)
+            for encoding in "cp1252", "utf-16-le", "utf-32":
+                self.estate.write("script", script.encode(encoding))
+                result = self.estate.shell(command, check=False)
+                self.assertEqual((result.status, result.stdout), (1, ""))
+                self.assertIn("line 1: The line is not valid UTF-8 text", result.stderr)
+
     def test_every_command_on_a_line_is_translated(self):
         old = SINGLE + "listUsers"
         new = self.translate(old).strip()

@@ -361,7 +361,7 @@ class CollectTest(Case):
     def test_collect_and_twin_accept_the_same_credentials_files(self):
         both = "# ours\r\n\r\n  " + ALICE.replace(" ", " \t") + ALICE.replace("alice", "ALICE") + BOB.rstrip()
         for text, is_taken in ((both.encode("utf-8-sig"), True), (both.encode("utf-16"), True),
-                               (b"\xfe\xff" + both.encode("utf-16-be"), True), ((both + "é").encode("utf-16"), False),
+                               (b"\xfe\xff" + both.encode("utf-16-be"), True), ((both + "é").encode("utf-16"), True),
                                (f"{both}\nadmin alice:another\nadmin no.such-user:x", True),
                                (f"{both}\ncrypto-user Bob:another", False), (f"{both}\nuser carol:x", False),
                                (f"{both}\nadmin admin:", False), (ALICE.replace("\n", "\r") + BOB, False)):

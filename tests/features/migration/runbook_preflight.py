@@ -339,7 +339,7 @@ class FileTest(SmallEstate):
                                            "people", "lists").stderr,
                            self.estate.run("bash", str(self.book / "migrate.sh"), "--rehearsal", "--credentials",
                                            "people").stderr)
-                problems = ("line 1", "line 2", "ASCII", "ROLE USERNAME:PASSWORD", "part of the password",
+                problems = ("line 1", "line 2", "UTF-8", "ROLE USERNAME:PASSWORD", "part of the password",
                             "a different password")
                 self.assertEqual(*([text for text in problems if text in output] for output in outputs))
 

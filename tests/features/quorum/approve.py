@@ -325,6 +325,19 @@ class SignTokenTest(SigningTest):
         self.assertEqual(self.signers(), ["admin", "admin2"])
         self.session.must(CREATE)
 
+    def test_a_token_file_is_read_like_other_text_files(self):
+        self.begin(OFFICERS, LOGIN_ADMIN, f"{GENERATE} user")
+        text = self.estate.read("token").decode().replace("{", '{"note": "grün",', 1)
+        for encoding in "cp1252", "utf-16-le", "utf-32":
+            self.estate.write("token", text.encode(encoding))
+            self.fails("is not valid UTF-8 text", "bob.key token admin admin")
+        for name, encoding in ("admin", "utf-8"), ("admin", "utf-16-le"), ("admin2", "utf-16-be"):
+            self.estate.write("token", f"\ufeff{text}".encode(encoding))
+            self.sign(self.kept(name), "token", name, "admin")
+            text = self.estate.read("token").decode()
+        self.assertIn('"note": "grün"', text)
+        self.session.must(CREATE)
+
     def sign_during(self, change):
         """Signs as admin, and runs 'change' while openssl waits for the key, as it would for a passphrase."""
         return self.estate.shell(f"""rm -f slow.key; mkfifo slow.key
