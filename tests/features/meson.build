@@ -47,6 +47,7 @@ feature_tests = {
   'migration/awkward_hosts': ['long'],
   'migration/collect': ['long'],
   'migration/copies': ['thorough'],
+  'migration/credentials_files': ['thorough'],
   'migration/in_place': [],
   'migration/in_place_run': ['long'],
   'migration/interference': ['long', 'exhaustive'],

@@ -18,7 +18,7 @@ from .host import Host
 from .report import Report
 from .text import printable, shell_word
 
-REQUIRED_PROGRAMS = ("aws", "openssl", "sh", "awk", "grep", "sed")  # The last four are for collect.
+REQUIRED_PROGRAMS = ("aws", "openssl", "sh", "awk", "grep", "sed", "iconv", "od")  # The last six are for collect.
 OLDEST_CLIENT = (5, 15)
 SIMULATED_ACCOUNT, SIMULATED_USER = "111122223333", "AIDACKCEVSQ6C2EXAMPLE"
 LOCAL_URL = re.compile(r"\s*([a-z]+://)?(127\.|localhost|0\.0\.0\.0|\[::1?\])", re.IGNORECASE)
