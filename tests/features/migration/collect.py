@@ -410,6 +410,58 @@ class CollectTest(Case):
         self.assertEqual([night()[1], night("cat nightly | sh '{}' --credentials /dev/stdin new")[1]], [2, 2])
         marker.unlink()
         self.assertWhole(night()[0], "new")
+        self.assertEqual(self.spare_markers(), [])
+
+    def spare_markers(self):
+        return [path.name for path in pathlib.Path(self.estate.path("new")).glob(".rejected-*")]
+
+    def run_job(self, words, people):
+        """Runs collect with a new state directory. Returns the result, and the users who tried to log in."""
+        shutil.rmtree(self.estate.path("state"), ignore_errors=True)
+        self.estate.write("logins", "")
+        self.wrap("cloudhsm-cli", NOTE_LOGINS)
+        return self.collect(words, people), self.estate.read("logins").decode().split()
+
+    def test_the_output_directory_remembers_a_rejected_login(self):
+        wrong = "crypto-user alice:outdated\n" + BOB
+        self.assertEqual(self.run_job("new", wrong)[1], ["alice", "bob"])
+        self.assertEqual(self.run_job("new", wrong)[1], ["bob"])
+        # Another user's rejection creates a state directory, which knows nothing about alice.
+        self.run_job("new", "admin admin:outdated\n" + wrong)
+        result = self.collect("new", ALICE + BOB)
+        self.assertGap(result, "alice: an earlier login was rejected", "new")
+        os.remove(self.estate.path(re.search("and then remove the file (.*)", result.stderr)[1]))
+        self.assertWhole(self.run_job("new", ALICE + BOB)[0], "new")
+        self.assertEqual(len(self.spare_markers()), 1)
+        self.assertTrue(self.twin("new")["complete"])
+
+    def test_an_unwritable_state_directory_is_not_needed(self):
+        self.estate.write("state", "")
+        result = self.collect("new", "crypto-user alice:outdated\n" + BOB)
+        self.assertGap(self.collect("new"), "alice: an earlier login was rejected", "new")
+        os.remove(self.estate.path(re.search("and then remove the file (.*)", result.stderr)[1]))
+        self.assertWhole(self.collect("new"), "new")
+
+    def test_a_masked_spare_marker_names_nobody_and_outlasts_a_change_of_placeholders(self):
+        self.estate.make_users("carol", "dave")
+        wrong = ALICE + "crypto-user dave:outdated\n"
+        self.assertEqual(self.run_job("--mask new", wrong)[1], ["alice", "dave"])
+        self.assertEqual(self.spare_markers(), [f".rejected-{self.cluster}-crypto-user-user0004-of-4"])
+        self.assertEqual(self.run_job("--mask new", wrong)[1], ["alice"])
+        self.assertNotRegex("".join(self.files("new").values()) + self.estate.read("new/gaps.json").decode(),
+                            r"dave|\.rejected")
+        self.estate.ask("user", "delete", "--username", "carol", "--role", "crypto-user", as_user=lab.ADMIN)
+        self.assertEqual(self.run_job("--mask new", wrong)[1], [])
+        self.assertEqual(self.run_job("new", wrong)[1], [])
+
+    def test_only_a_rejected_login_skips_a_user_on_the_next_cluster(self):
+        other = self.estate.lab_command("up", "--source-backup-id", self.estate.newest_backup()).data["cluster-id"]
+        self.wrap("cloudhsm-cli", f"""case $* in "key list "*{self.cluster})
+            echo '{{"error_code": 1, "data": "Add an HSM, or disable the key availability check."}}'; exit 1; esac""")
+        result = self.collect(f"--cluster-id {self.cluster} --cluster-id {other} new", ADMIN + ALICE + BOB)
+        self.assertGap(result, "admin: the 'key list' command failed: Add an HSM", "new")
+        self.assertEqual(self.load(f"new/{other}/keys.json")["data"]["listed_by"], ["admin", "alice", "bob"])
+        self.assertNotRegex(result.stderr, "password|lock")
 
     def test_output_of_the_aws_cli_is_saved_as_utf8_in_every_locale(self):
         # Like the AWS CLI's own build, this stand-in chooses the encoding by the locale alone.
