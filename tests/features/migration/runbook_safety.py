@@ -49,6 +49,42 @@ class PasswordTest(SmallEstate):
         self.migrate()
         self.assertMigrated()
 
+    def preflight_as_user0(self, password, home, status=1):
+        """Returns the output, and the number of attempts to log in as user0."""
+        result = self.migrate("--preflight", status=status, env={"HOME": str(home)},
+                              credentials=self.credentials.replace(f"user0:{PASSWORD}", f"user0:{password}"))
+        return result.stdout, self.count_calls("--username user0 ") + self.count_calls("# as user0")
+
+    def test_the_record_of_a_rejected_password_needs_the_key_in_the_state_directory(self):
+        self.make_plan("--to", "kms", "--filter", "attr.label=data")
+        home, elsewhere = pathlib.Path(self.estate.path("home")), self.estate.path("elsewhere")
+        record = self.book / "state" / f"refused-rehearsal-{SOURCE}-user0"
+        records = set()
+        for password, tries in ("Wr0ng-pass", 1), ("Wr0ng-pass", 0), ("Wr0ng-again", 1), ("Wr0ng-pass", 1):
+            self.assertEqual(self.preflight_as_user0(password, home)[1], tries)
+            records.add(record.read_text())
+        self.assertEqual(len(records), 3)
+        key, = home.glob(".local/state/localhsm-runbook/*")
+        self.assertEqual(key.stat().st_mode & 0o777, 0o600)
+        # Without the key, the runbook can't tell a corrected password from the rejected one.
+        output, tries = self.preflight_as_user0(PASSWORD, elsewhere)
+        self.assertEqual(tries, 0)
+        self.assertIn(record.name, output)
+        self.preflight_as_user0(PASSWORD, home, status=0)
+        self.assertEqual((record.exists(), key.exists()), (False, False))
+
+    def test_a_record_without_a_key_stops_logins_until_it_is_deleted(self):
+        self.make_plan("--to", "kms", "--filter", "attr.label=data")
+        record = self.book / "state" / f"refused-rehearsal-{SOURCE}-user0"
+        # A key in the runbook's directory would be copied together with the record.
+        self.assertEqual(self.preflight_as_user0("Wr0ng-pass", self.book)[1], 1)
+        self.assertEqual(list(self.book.rglob("localhsm-runbook")), [])
+        for text in record.read_text(), "2a2\n":  # The second record has the format of 0.14.0.
+            record.write_text(text)
+            self.assertEqual(self.preflight_as_user0("Wr0ng-pass", self.book)[1], 0)
+        record.unlink()
+        self.preflight_as_user0(PASSWORD, self.book, status=0)
+
     def test_destination_credentials_supply_a_different_admin_password(self):
         self.on_other("admin", "user", "change-password", "--username", "admin", "--role", "admin", "--password",
                       "0ther-pass")
