@@ -190,7 +190,8 @@ class RunbookTest(LabTest):
         result = self.estate.run(
             "localhsm", "run", *run_options, "--", "sh", "-c", f'sh -c \'{script}\' sh "$@"; exit $?', "sh",
             str(self.book / "migrate.sh"), "--rehearsal", "--credentials", "/dev/stdin", *options,
-            stdin=credentials or self.credentials, env={"CALLS": calls, **(env or {})}, timeout=3600)
+            stdin=credentials or self.credentials, timeout=3600,
+            env={"CALLS": calls, "HOME": self.estate.path("home"), **(env or {})})
         self.calls = self.estate.read("calls").decode(errors="replace").split("\n")
         self.assertNotRegex(result.stderr, r"Traceback|\.py:\d+: \w+Warning", str(result))
         if status is not None:

@@ -69,7 +69,7 @@ class PasswordTest(SmallEstate):
         # Without the key, the runbook can't tell a corrected password from the rejected one.
         output, tries = self.preflight_as_user0(PASSWORD, elsewhere)
         self.assertEqual(tries, 0)
-        self.assertIn(record.name, output)
+        self.assertRegex(output, f"After you correct it, delete the file .*{record.name}")
         self.preflight_as_user0(PASSWORD, home, status=0)
         self.assertEqual((record.exists(), key.exists()), (False, False))
 

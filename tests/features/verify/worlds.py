@@ -526,7 +526,8 @@ class World:
         return self.estate.run("localhsm", "run", "--", "sh", "-c", f"sh -c '{script}' sh \"$@\"; exit $?", "sh",
                                "book/migrate.sh", "--rehearsal", "--credentials", "people",
                                "--signing-keys", people.SIGNING_KEYS,
-                               *["--allow-new-keys"] * self.allows_new, *options, env=env, timeout=1200)
+                               *["--allow-new-keys"] * self.allows_new, *options,
+                               env={"HOME": self.estate.path("home"), **env}, timeout=1200)
 
     def run(self):
         """Runs the runbook. If it stops or declines a change, runs it again with the options that it suggests."""
