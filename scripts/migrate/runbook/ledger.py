@@ -1,9 +1,9 @@
 """What a run may change: the resources that it may touch, and the items that aren't finished yet.
 
 A resource is a cluster, an HSM, a KMS key, a key, or a user, as a command names it. An item is a unit of the
-migration: "cluster", "created-cluster", "kms", "user:NAME", "created-user:NAME", "signing-key:NAME", or
-"key:REFERENCE". Finished items are recorded for all plans in the directory, so a new plan doesn't restore what someone
-has revoked.
+migration: "cluster", "created-cluster", "kms", "user:NAME", "created-user:NAME", "confirmed-user:NAME",
+"signing-key:NAME", or "key:REFERENCE". Finished items are recorded for all plans in the directory, so a new plan
+doesn't restore what someone has revoked.
 """
 
 from __future__ import annotations
