@@ -31,15 +31,12 @@ struct twin_passwords {
 		enum user_role role;
 		char username[USERNAME_MAX + 1];
 		struct secret password;
-	} * items;
+	} *items;
 	size_t count;
 	/* The password for users who aren't listed in the 'items' array. It may be empty. */
 	struct secret common;
 };
-#define TWIN_PASSWORDS_INIT                                                                        \
-	{                                                                                          \
-		NULL, 0, SECRET_INIT                                                               \
-	}
+#define TWIN_PASSWORDS_INIT {NULL, 0, SECRET_INIT}
 void twin_passwords_done(struct twin_passwords *passwords);
 /*
  * Reads a credentials file. Returns ERR_FILE_READ if the file is unreadable, and ERR_LAB with the
@@ -151,6 +148,8 @@ struct twin_record {
 	char certificate_sha256[TWIN_SHA256_SIZE];
 	/* Expiration time of the real cluster's certificate, or 0 if unknown. */
 	int64_t certificate_expires;
+	/* How many of 'gaps' concern only kmsuser's keys, or 0 if no admin listed the keys. */
+	size_t key_store_gaps;
 	/*
 	 * The real cluster's mutual TLS enforcement level. The twin never enforces mutual TLS,
 	 * because its clients don't have the real certificates.
@@ -182,8 +181,8 @@ struct twin_facts {
  * Saves a real cluster's properties and key list in the database. Create the cluster's twin first,
  * because this function also saves the fingerprints of the twin's dummy keys.
  */
-MUST_CHECK int twin_write_facts(
-    struct estate *estate, const struct listed_cluster *cluster, struct error *err);
+MUST_CHECK int twin_write_facts(struct estate *estate, const struct saved_inventory *saved,
+    const struct listed_cluster *cluster, struct error *err);
 /*
  * Reads the saved properties and key lists of all real clusters that have a twin. Call this inside
  * a transaction. The records are allocated from 'pool'.

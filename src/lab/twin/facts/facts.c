@@ -16,6 +16,7 @@
 #include "crypto/crypto.h"
 #include "estate/private.h"
 #include "lab/inventory-reader/evidence.h"
+#include "localhsm/api-kms.h"
 #include "localhsm/hsm-rules.h"
 
 #include <stdio.h>
@@ -110,6 +111,17 @@ static void put_key(struct bytes *out, const struct listed_key *key)
 		bytes_append_text_blob(out, view->sharees[i].username);
 }
 
+static size_t count_key_store_gaps(
+    const struct saved_inventory *saved, const struct listed_cluster *cluster)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; cluster->evidence->has_admin_list && i < saved->n_notes; i++)
+		count += saved->notes[i].is_gap && strcmp(saved->notes[i].keys_of, KMS_USER) == 0 &&
+			 strcmp(saved->notes[i].cluster_id, cluster->cluster_id) == 0;
+	return count;
+}
+
 static void put_cluster(struct bytes *out, const struct listed_cluster *cluster, const char *sha256)
 {
 	const char *pem = cluster->evidence->certificate;
@@ -132,7 +144,8 @@ static void put_cluster(struct bytes *out, const struct listed_cluster *cluster,
 	bytes_append_u64(out, (uint64_t)(pem ? crypto_certificate_expiry(pem) * USEC_PER_SEC : 0));
 }
 
-int twin_write_facts(struct estate *estate, const struct listed_cluster *cluster, struct error *err)
+int twin_write_facts(struct estate *estate, const struct saved_inventory *saved,
+    const struct listed_cluster *cluster, struct error *err)
 {
 	struct bytes data = BYTES_INIT, text = BYTES_INIT;
 	char name[NAME_SIZE], sha256[TWIN_SHA256_SIZE] = "";
@@ -143,6 +156,7 @@ int twin_write_facts(struct estate *estate, const struct listed_cluster *cluster
 	if (cluster->certificate)
 		rc = twin_certificate_sha256(cluster->certificate, sha256, err);
 	put_cluster(&data, cluster, sha256);
+	bytes_append_u64(&data, count_key_store_gaps(saved, cluster));
 	bytes_append_base64(&text, data.data, data.len);
 	if (rc == 0 && (bytes_failed(&data) || bytes_failed(&text)))
 		rc = error_raise(err, ERR_MEMORY);
@@ -242,9 +256,11 @@ static void get_cluster(struct bytes_reader *in, struct pool *pool, struct twin_
 		listed_key_record(pool, &key, &record->keys[record->n_keys++]);
 		key_view_done(&key.view);
 	}
-	/* Records from earlier releases end here, without the certificate's expiration time. */
+	/* Records from earlier releases can end before either of these fields. */
 	if (!bytes_reader_at_end(in))
 		record->certificate_expires = (int64_t)bytes_read_u64(in);
+	if (!bytes_reader_at_end(in))
+		record->key_store_gaps = bytes_read_u64(in);
 }
 
 /*

@@ -118,7 +118,7 @@ static int write_user_keys(
 static void remove_user_keys(struct twin_builder *builder)
 {
 	for (const struct listed_cluster *at = builder->twin->clusters; builder->n_user_keys > 0;
-	     at++) {
+	    at++) {
 		for (size_t i = 0; i < at->n_users && builder->n_user_keys > 0; i++) {
 			if (at->users[i].material == 0)
 				continue;
@@ -162,7 +162,7 @@ static int make_cluster(
 		rc = twin_write_gaps(
 		    lab.estate, cluster, saved_inventory_count_gaps(builder->twin, cluster), err);
 	if (rc == 0)
-		rc = twin_write_facts(lab.estate, cluster, err);
+		rc = twin_write_facts(lab.estate, builder->twin, cluster, err);
 	if (rc == 0)
 		rc = lab_enter_cluster(&lab, cluster->cluster_id, &ca_file, err);
 	if (rc == 0 && ca_file)
