@@ -7,8 +7,8 @@ int server_check_library(struct error *err)
 {
 	const int rc = error_raise(err, ERR_SERVE,
 	    "This build of localhsm has no AWS API endpoint. Install the packages "
-	    "libmicrohttpd-dev and libcbor-dev (libmicrohttpd-devel and libcbor-devel on Fedora), "
-	    "and then build localhsm again with the Meson option -Dendpoint=enabled");
+	    "libmicrohttpd-dev, libcbor-dev, and libseccomp-dev (their names end in -devel on "
+	    "Fedora), and then build localhsm again with the Meson option -Dendpoint=enabled");
 
 	return error_classify(err, rc, CAUSE_NOT_BUILT, 0);
 }

@@ -35,7 +35,8 @@ class OmittedPartsTest(lab.LabTest):
                              ("run --fresh -- touch ran", 125), ("drill -- touch ran", 1)):
             with self.subTest(line):
                 done = self.localhsm(*line.split())
-                self.assertAsksFor("libmicrohttpd-dev and libcbor-dev.*-Dendpoint=enabled", done, status)
+                self.assertAsksFor("libmicrohttpd-dev, libcbor-dev, and libseccomp-dev.*-Dendpoint=enabled",
+                                   done, status)
                 self.assertEqual(["work"], [path.name for path in pathlib.Path(self.estate.dir).rglob("*")])
 
     def test_share_leaves_the_estate_local(self):
