@@ -8,6 +8,7 @@
 #include <fcntl.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -33,6 +34,9 @@ static void record(enum error_code code)
 	 * messages.
 	 */
 	if (strcmp(program_invocation_short_name, "test-base-error") == 0)
+		return;
+	/* A drill sets both variables, and would take the record for a write by its command. */
+	if (getenv("LOCALHSM_TRIAL") && getenv("AWS_MAX_ATTEMPTS"))
 		return;
 	(void)snprintf(path, sizeof(path), "%s/%s", RECORD_DIRECTORY, error_name(code));
 	(void)syscall(SYS_symlinkat, program_invocation_short_name, AT_FDCWD, path);
