@@ -44,7 +44,7 @@ static bool is_estate_file(const struct setup *setup, const char *path)
 	const struct bytes *places = setup->request->places;
 
 	for (const char *at = NULL;
-	     (at = sandbox_next_place(places, SANDBOX_ESTATE, at)) != NULL;) {
+	    (at = sandbox_next_place(places, SANDBOX_ESTATE, at)) != NULL;) {
 		if (path_within(at, path) && starts_with(basename(path), "estate."))
 			return true;
 	}
@@ -57,7 +57,7 @@ static void add_estates(struct listing *listing)
 	const struct bytes *places = listing->setup->request->places;
 
 	for (const char *at = NULL;
-	     (at = sandbox_next_place(places, SANDBOX_ESTATE, at)) != NULL;) {
+	    (at = sandbox_next_place(places, SANDBOX_ESTATE, at)) != NULL;) {
 		for (size_t i = 0; i < ARRAY_LENGTH(names); i++) {
 			const char *path =
 			    pool_format(&listing->pool, "%s/estate.%s", at, names[i]);
@@ -91,7 +91,7 @@ void watch_begin(const struct setup *setup, struct listing *listing)
 	array_sort(listing->items, listing->count, sizeof(*listing->items), compare_texts);
 }
 
-const struct listed_file *watch_find(const struct listing *listing, const char *path)
+static const struct listed_file *find_listed(const struct listing *listing, const char *path)
 {
 	return array_find((const void *)&path, listing->items, listing->count,
 	    sizeof(*listing->items), compare_texts);
@@ -242,7 +242,7 @@ static void compare_file(
 static bool covers_parent(const struct listing *listing, const char *path)
 {
 	const char *parent = pool_copy(listing->setup->pool, path, file_directory_length(path) - 1);
-	const struct listed_file *found = watch_find(listing, parent);
+	const struct listed_file *found = find_listed(listing, parent);
 
 	return found && found->has_listed_entries;
 }
@@ -254,13 +254,13 @@ static void find_changes(
 		const struct listed_file *file = &before->items[i];
 		struct stat status;
 
-		if (!watch_find(after, file->path) && lstat(file->path, &status) != 0 &&
+		if (!find_listed(after, file->path) && lstat(file->path, &status) != 0 &&
 		    can_write(changes->setup, file))
 			add_change(changes, "", file->path, "was deleted");
 	}
 	for (size_t i = 0; i < after->count; i++) {
 		const struct listed_file *file = &after->items[i],
-					 *old = watch_find(before, file->path);
+					 *old = find_listed(before, file->path);
 
 		if (old || file->is_root || covers_parent(before, file->path))
 			compare_file(changes, old, file);

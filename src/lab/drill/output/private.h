@@ -22,7 +22,8 @@
 	"--use-original are shared by all trials, and changes to them are not undone."
 #define DRILL_WAITS_UNTESTED                                                                       \
 	"The waits weren't tested, because the command timed out when asynchronous operations "    \
-	"took time. To test them, increase --timeout."
+	"took time. If the command only needs more time, increase --timeout. Otherwise, check "    \
+	"that each loop reads the state again."
 #define DRILL_MISSING_ADVICE                                                                       \
 	"The drill doesn't compare the effects of every change, so check whether the command "     \
 	"skipped a required step. If the step is optional, ignore this warning."
