@@ -16,6 +16,7 @@ FOREIGN = [
     (r"sqlite3_\w+", {"sqlite-driver"}),
     (r"cJSON_\w+", {"json"}),
     (r"(MHD|cbor)_\w+", {"server"}),
+    (r"seccomp_\w+", {"drill"}),
     (r"yaml_(emitter_\w+|\w+_event_initialize)", {"commands-localhsm"}),
     (r"(el|history|tok)_\w+|readline|add_history", {"cli"}),
     (r"(EVP|BIO|PEM|X509|X509V3|RSA|EC|EC_\w+|BN|OSSL|OPENSSL|CRYPTO|RAND|ASN1|HMAC|ERR|OBJ|PKCS8|"
