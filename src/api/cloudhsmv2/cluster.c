@@ -246,12 +246,12 @@ static const struct api_help modify_cluster_help = {
 	"To roll back, specify --hsm-type hsm1.medium within 24 hours after the migration starts. "
 	"The deadline appears in the HsmTypeRollbackExpiration field of describe-clusters. During "
 	"the rollback, the cluster is in the ROLLBACK_IN_PROGRESS state and in limited-write "
-	"mode. The HSMs are restored from the backup that was taken when the migration started. "
-	"Users and keys that you created later are preserved only in a backup that is taken just "
-	"before the rollback.\n\n"
+	"mode. The HSMs are restored from the latest hsm1.medium backup. "
+	"Users and keys that you created after the migration are preserved only in a backup that "
+	"is taken just before the rollback.\n\n"
 	"The cluster enters the PENDING_ROLLBACK state and rolls back automatically if an HSM "
 	"fails or becomes unreachable. It also rolls back if a Client SDK 3 client connected "
-	"during the migration or in the 7 days before it, or if the last client connected 7 to 14 "
+	"during the migration or in the 7 days before it, or if a client last used it 7 to 14 "
 	"days earlier. The StateMessage field shows the reason, even after the rollback is "
 	"complete.",
     .examples = {{"Keep the backups of a cluster for two weeks",
