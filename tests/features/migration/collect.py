@@ -438,7 +438,9 @@ class CollectTest(Case):
     def test_an_unwritable_state_directory_is_not_needed(self):
         self.estate.write("state", "")
         result = self.collect("new", "crypto-user alice:outdated\n" + BOB)
-        self.assertGap(self.collect("new"), "alice: an earlier login was rejected", "new")
+        again = self.collect("new")
+        self.assertGap(again, "alice: an earlier login was rejected", "new")
+        self.assertNotIn("grep:", again.stderr)
         os.remove(self.estate.path(re.search("and then remove the file (.*)", result.stderr)[1]))
         self.assertWhole(self.collect("new"), "new")
 
