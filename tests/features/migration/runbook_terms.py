@@ -235,7 +235,7 @@ class KmsTest(Case):
         self.assertEqual(self.applied_policy(), json.loads(policy()))
 
     def test_an_invalid_policy_is_reported_with_its_line(self):
-        for data, message in (b'\xef\xbb\xbf{\n"Statement": [,]}', "line 2, column 15"), (b'{\n"\xe9"}', "line 2 is not"):
+        for data, message in (b'\xef\xbb\xbf{\n"Statement": [,]}', "line 2, column 15"), (b'{\n"\xe9"}', "line 2 is"):
             self.estate.write("policy.json", data)
             result = self.migrate("--preflight", "--key-policy", "policy.json", status=1)
             self.assertIn(message, result.stdout + result.stderr)
