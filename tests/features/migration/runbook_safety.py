@@ -135,9 +135,8 @@ class PasswordTest(SmallEstate):
 
     @lab.exhaustive
     def test_an_admin_checks_a_clone_for_owners_without_credentials(self):
-        self.make_plan("--to", "cluster", "--region", "us-west-2")
-        result = self.migrate(status=1, credentials=f"admin admin:{PASSWORD}\ncrypto-user user0:{PASSWORD}\n")
-        self.assertIn("The final inventory of the source is incomplete", result.stdout)
+        self.make_plan("--to", "cluster", "--region", "us-west-2", "--leave-user", "user1", "user2")
+        self.migrate(credentials=f"admin admin:{PASSWORD}\ncrypto-user user0:{PASSWORD}\n")
         self.assertEqual([row["proof"] for row in self.rows().values()],
                          ["equal lists"] * 2 + ["reference and label only"] * 2)
         self.migrate(status=1, credentials=f"admin admin:{PASSWORD}\ncrypto-user user0:Wr0ng-pass\n")
@@ -170,13 +169,17 @@ class ResumeTest(SmallEstate):
                                         ("localhsm-migrate-user0", "aes", ["wrap=true"])):
             self.on_other("user0", "key", "generate-symmetric", kind, "--label", label, "--key-length-bytes", "32",
                           "--attributes", *attributes)
-        own = self.keys(self.other)
         self.plan_to_other()
+        self.assertRegex(self.migrate(status=1).stderr, 'Stop: .* same labels as keys to migrate.*\n.*"data"')
+        # No key list shows that the generic secret is another key, so only the final check reports that one.
+        self.on_other("user0", "key", "set-attribute", "--filter", "attr.label=data", "--name", "label", "--value",
+                      "theirs")
+        own = self.keys(self.other)
         self.migrate(status=137, env={"KILL_PATTERN": "unwrap aes-zero-pad", "KILL_AFTER": "1"})
         self.forget_progress()
         output = self.follow_advice(self.migrate(status=1), status=1).stdout  # The temporary keys must be adopted.
         labels = {reference: key["attributes"]["label"] for reference, key in own.items()}
-        self.assertEqual({reference: label for reference, label in labels.items() if label in ("data", "mac")},
+        self.assertEqual({reference: label for reference, label in labels.items() if label == "mac"},
                          dict(re.findall(r'additional key (0x\w+) "(.*)"', output)))
         self.assertMigrated(own)
         self.assertLessEqual(own.items(), self.keys(self.other).items())
