@@ -54,6 +54,7 @@ feature_tests = {
   'migration/kms_run': ['long'],
   'migration/runbook': ['long', 'exhaustive'],
   'migration/runbook_faults': ['long'],
+  'migration/runbook_finish': ['long'],
   'migration/runbook_guards': ['long'],
   'migration/runbook_options': ['long'],
   'migration/runbook_overrides': ['long'],

@@ -202,6 +202,35 @@ class InventoryOption(ListsCase):
         self.assertRegex(prerequisites(["admin", "alice"], "bob", "kmsuser"),
                          'missing data, except for the items about kmsuser.*details of these keys: "payroll"')
 
+    def test_check_passes_only_if_a_key_stores_keys_are_migrated_or_excluded(self):
+        unseen = {"key-reference": "0x0000000000040007", "attributes": {"label": "payroll"}}
+        clone, kms = ("--to", "cluster", "--region", "us-west-2"), ("--to", "kms")
+
+        def passes(options, listed_by=("admin", "alice"), keys=(unseen,), unlisted=()):
+            """Plans from the inventory and from its twin, which must agree."""
+            people = [lists.user("admin", "admin"),
+                      *(lists.user(name, "crypto-user") for name in ("alice", "kmsuser", *unlisted))]
+            files = lists.collected(CLUSTER, people, [key(1, "k"), *keys])
+            files[f"{CLUSTER}/keys.json"]["data"].update(listed_by=list(listed_by), admin_list_is_whole=bool(keys))
+            estate = lab.Estate(self.lab, f"estate{len(os.listdir(self.lab.dir))}")
+            lists.write(estate.path("lists"), files)
+            estate.lab_command("set", "password-cost", "fast")
+            estate.lab_command("twin", "lists", "--password", PASSWORD)
+            first, second = (estate.run("localhsm", "plan", *basis, *options, "--check")
+                             for basis in (("--inventory", "lists"), ()))
+            self.assertEqual((first.status, first.data["complete"]), (second.status, False), str(second))
+            self.assertEqual("possible outage" in said(second.data, "first"), options[:2] == kms)
+            return first.status == 0
+
+        self.assertTrue(passes(clone))
+        self.assertTrue(passes((*kms, "--leave-key", "payroll")))
+        self.assertTrue(passes(clone, keys=()))  # The admin might see only public keys, but the backup has them all.
+        self.assertFalse(passes(kms))
+        self.assertFalse(passes(kms, keys=()))
+        self.assertFalse(passes(clone, listed_by=["alice"], keys=()))
+        self.assertFalse(passes(clone, unlisted=["bob"]))
+        self.assertFalse(passes((*clone, "--filter", "attr.label=typo")))
+
     def test_owner_of_a_key_without_details_is_added_to_a_clone_first(self):
         unseen = {"key-reference": "0x0000000000040007", "attributes": {"label": "payroll"}}
         people = [lists.user("admin", "admin"), lists.user("kmsuser", "crypto-user")]

@@ -306,6 +306,19 @@ def stuck_keys(view):
     return {use.reference for use in uses} - {use.reference for use in uses if use.can_leave}
 
 
+def has_label_conflict(before, after):
+    """Returns true if a search that finds a key on the source finds a different key on the destination."""
+    def found(view):
+        materials = collections.defaultdict(set)
+        for name, uses in view.keys.items():
+            for use in uses or []:
+                materials[use.label, use.kind, None if use.kind == ck.PUBLIC_KEY else name].add(use.material)
+        return materials
+
+    there = found(after)
+    return any(there[search] - materials for search, materials in found(before).items())
+
+
 def harm_in_kms(oracle, before, is_wanted):
     """KMS has a public key only as part of its key pair, so the test of the private key covers both keys."""
     keys = oracle.kms_keys()

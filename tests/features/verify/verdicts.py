@@ -8,6 +8,7 @@ worlds.py generates the scenarios, and oracle.py finds the real damage. The test
   pass. A run that stops before it saves an inventory counts as a failed verification.
 - Disagreement: migrate.sh and 'localhsm verify' reach different results from the same inventory, or both pass but print
   different key counts.
+- Dead end: the preflight passes, but migrate.sh doesn't exit with status 0 after the user has followed its steps.
 
 LOCALHSM_TEST_SEED selects the first scenario, and LOCALHSM_TEST_ROUNDS sets the number of scenarios.
 """
@@ -25,7 +26,8 @@ def faults_of(verdict):
         ("false pass", verdict.complete and verdict.harm),
         ("false alarm", not verdict.complete and not verdict.harm and verdict.is_fair),
         ("run that disagrees", verdict.run is not None and (verdict.run == 0) != verdict.complete),
-        ("run with other counts", not verdict.counts_agree)) if is_there]
+        ("run with other counts", not verdict.counts_agree),
+        ("dead end", verdict.is_dead_end)) if is_there]
 
 
 def kind_of(verdict):
@@ -63,7 +65,7 @@ class VerdictTest(lab.LabTest):
         for index in reversed(range(len(story.steps) - 1)):
             steps = story.steps[:index] + story.steps[index + 1:]
             names = [step[0] for step in steps]
-            if "plan" not in names or {"run", "kill_run", "verify", "collect_again"} & set(
+            if "plan" not in names or {"run", "finish", "kill_run", "verify", "collect_again"} & set(
                     names[:names.index("plan")]):
                 continue
             verdicts, shorter = self.play(story._replace(steps=steps))
@@ -168,6 +170,17 @@ class VerdictTest(lab.LabTest):
         verdict, = world.verdicts
         self.assertEqual((verdict.step, world.excuses, faults_of(verdict)), ("stop", set(), []), verdict.output)
         self.assertEqual(world.rejected_logins(), {world.source: {"alice"}})
+
+    def test_a_passed_preflight_and_the_printed_steps_lead_to_status_0(self):
+        steps = ("enable_mfa", "source"), ("raise_quorum", "source"), ("plan", "estate"), ("finish",)
+        verdict, = self.play(worlds.Story("cluster", "guarded", steps))[0]
+        self.assertEqual((verdict.run, verdict.complete, verdict.harm), (0, True, []), verdict.output)
+
+    def test_the_destination_needs_the_mfa_that_the_plan_recorded(self):
+        world = self.make_world(worlds.Story("cluster", "plain", ()))
+        for step in ("enable_mfa", "source"), ("plan", "estate"), ("disable_mfa",):
+            world.take_step(*step)
+        self.assertVerdicts(world, (("run",), True), (("enable_mfa", "destination"), False))
 
     def test_results_match_the_oracle_in_two_random_scenarios(self):
         self.check_scenarios(2)

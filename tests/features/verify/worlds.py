@@ -38,14 +38,17 @@ RSA = ("generate-asymmetric-pair rsa --modulus-size-bits 2048 --public-exponent 
        "--public-attributes encrypt=true wrap=true --private-attributes decrypt=true unwrap=true")
 KEYS = {"orders": ("alice", AES), "mac": ("alice", HMAC), "root": ("alice", AES), "inconsistent": ("alice", AES),
         "shared": ("bob", AES), "signer": ("bob", EC), "envelope": ("bob", RSA)}
+MAX_RERUNS = 2  # One for the printed steps, and one for those that depend on them.
 STALE = "the source has changed since the plan"
 CHANGES = " (create|delete|modify|import|unwrap|wrap |generate-[as]|replicate)"
 
 # The source's type is "plain", "store" if it has a KMS key store, or "guarded" if it uses quorums and mutual TLS.
 Story = collections.namedtuple("Story", "route source steps")
 # The result of one verification, together with the damage ('harm') that the oracle found. 'run' is the exit status of
-# migrate.sh, or None if the user collected the inventory and ran 'localhsm verify' separately.
-Verdict = collections.namedtuple("Verdict", "step run complete harm is_fair output counts_agree", defaults=[True])
+# migrate.sh, or None if the user collected the inventory and ran 'localhsm verify' separately. 'is_dead_end' is true if
+# the preflight passed, but the printed steps didn't lead to status 0.
+Verdict = collections.namedtuple("Verdict", "step run complete harm is_fair output counts_agree is_dead_end",
+                                 defaults=[True, False])
 
 
 def secret(label, owner="alice", **more):
@@ -130,6 +133,7 @@ class World:
         self.left = {}    # The labels, by reference, of the keys that the user excluded on the runbook's advice.
         self.last_plan = None    # The arguments of the last successful call of write_plan().
         self.repeats_first_plan = False
+        self.planned_mfa = set()    # The users who had MFA on the source when it was last planned.
         self.verified_lists = None    # The inventory of the last 'verify' step.
         self.guards_before, self.mtls_change, self.lost_evidence = None, None, set()
         self.count, self.before, self.lists, self.plans_lists, self.verdicts = 0, None, None, None, []
@@ -157,6 +161,11 @@ class World:
 
     def describe(self, cluster):
         return self.aws("cloudhsmv2", "describe-clusters", "--filters", f"clusterIds={cluster}")["Clusters"][0]
+
+    def list_users(self, cluster):
+        """Returns no users if the client can't reach the cluster."""
+        result = self.estate.cli("user", "list", "--cluster-id", cluster)
+        return result.data["users"] if result.status == 0 else []
 
     def cli(self, side, user, line, password=None):
         """Runs a cloudhsm-cli command on the source or destination, and returns a true value if it succeeds."""
@@ -356,6 +365,10 @@ class World:
             if session:
                 session.enable_mfa("officer")
 
+    def disable_mfa(self):
+        self.as_admin("source", "user", "user change-password --username officer --role admin "
+                      f"--password {PASSWORD} --deregister-mfa true")
+
     def raise_quorum(self, side):
         for name in people.ADMINS:
             self.register(side, name)
@@ -463,6 +476,7 @@ class World:
             self.plans_lists = self.collect() if basis == "lists" else None
             self.late = set()
             self.note_users_there()
+            self.planned_mfa = {user["username"] for user in self.list_users(self.source) if user["mfa"]}
             self.excuses -= {STALE, "the plan lacked a password"}
             if self.plans_lists and self.lines != self.passwords:
                 self.excuses.add("the plan lacked a password")
@@ -487,9 +501,9 @@ class World:
         answer = self.estate.cli("key", "list", "--max-items", "999", "--cluster-id", self.source, as_user=lab.ADMIN)
         return {key["key-reference"]: key["attributes"]["label"] for key in answer.data["matched_keys"]}
 
-    def leave_keys(self, result):
+    def leave_keys(self, output):
         """Plans again with the exclusion that a run suggests, unless that names a key that could be migrated."""
-        advice = re.search("^ +--leave-key (0x.*)", result.stderr, re.M)
+        advice = re.search("^ +--leave-key (0x.*)", output, re.M)
         if not advice:
             return False
         labels = self.source_labels()
@@ -533,23 +547,89 @@ class World:
         """Runs the runbook. If it stops or declines a change, runs it again with the options that it suggests."""
         rejected = self.rejected_logins()
         result, options = self.migrate(), []
-        if self.leave_keys(result):
+        if self.leave_keys(result.stderr):
             result = self.migrate()
         while set(suggested_options(result)) - set(options):
             options += suggested_options(result)
             result = self.migrate(*options)
+        self.judge_run(result, rejected)
+
+    def finish(self):
+        """Like run(), but if the preflight passes, follows the printed steps until the migration is complete."""
+        rejected = self.rejected_logins()
+        result = self.migrate("--preflight")
+        if self.leave_keys(result.stdout):
+            result = self.migrate("--preflight")
+        if result.status != 0:
+            self.run()
+            return
+        result, options, outputs = self.migrate(), [], []
+        while result.status != 0 and len(outputs) < MAX_RERUNS:
+            outputs.append(str(result))
+            options += sorted(set(suggested_options(result)) - set(options))
+            self.follow_steps(result.stdout + result.stderr)
+            result = self.migrate(*options)
+        self.judge_run(result, rejected)
+        verdict = self.verdicts[-1]
+        self.verdicts[-1] = verdict._replace(is_dead_end=result.status != 0,
+                                             output="\n".join([*outputs[:1], verdict.output]))
+
+    def follow_steps(self, output):
+        """Does what a run asks the destination's users to do. A quorum comes last, as it does in the summary."""
+        if "missing some of the source's mutual TLS trust anchors" in output:
+            self.copy_anchors()
+        if "The source enforces mutual TLS, but" in output:
+            self.enforce_mtls("destination")
+        if "User officer has MFA" in output:
+            self.enable_mfa("destination")
+        for names in re.findall(r"User (\w+) must register a|token-sign register': (.*)", output):
+            for name in sorted(people.KEY_NAMES.keys() & re.findall(r"\w+", "".join(names))):
+                self.register("destination", name)
+        for names in re.findall(r"Delete them from the clone\.((?:\n    \w+)+)", output):
+            for name in names.split():
+                self.as_admin("destination", "user", f"user delete --username {name} --role {self.roles[name]}")
+        for line in re.findall(r"quorum token-sign set-quorum-value --service \w+ --value \d+", output):
+            self.as_admin("destination", "quorum", line)
+
+    def copy_anchors(self):
+        """Replaces the destination's own trust anchors if there is no room for the source's."""
+        def list_anchors(side):
+            answer = self.estate.ask("cluster", "mtls", "list-trust-anchors", "--cluster-id", self.cluster(side))
+            return {anchor["certificate"]: anchor["certificate-reference"] for anchor in answer["trust-anchors"]}
+
+        wanted, actual = list_anchors("source"), list_anchors("destination")
+        for certificate in sorted(wanted.keys() - actual.keys()):
+            register = f"cluster mtls register-trust-anchor --path {self.estate.write('anchor.crt', certificate)}"
+            extra = sorted(actual.keys() - wanted.keys())
+            if not self.as_admin("destination", "cluster", register) and extra:
+                deregister = f"cluster mtls deregister-trust-anchor --certificate-reference {actual.pop(extra[0])}"
+                self.as_admin("destination", "cluster", deregister, register)
+
+    def judge_run(self, result, rejected):
         command = re.search("^To verify the migration, run this command: (.*)", result.stdout, re.M)
         if command:
             self.excuses.discard("a run was killed")
             self.judge("run", result, self.estate.shell(command[1], check=False), rejected)
         else:
             # The runbook stopped without an inventory. That is valid only if the plan is outdated or an input is
-            # missing. A login that only the destination rejects is no reason to stop.
-            is_fair = self.is_fair() and not rejected[self.source]
+            # missing, or if the destination has a defect that would outlast the migration. A password that only the
+            # destination rejects is no reason to stop.
+            is_fair = self.is_fair() and not rejected[self.source] and not self.has_lasting_defect()
             self.verdicts.append(Verdict("stop", result.status, False, [], is_fair, str(result)))
 
+    def has_lasting_defect(self):
+        """Returns true if the destination has a locked user, or another key with the label of a source key."""
+        cluster = self.cluster("destination")
+        if cluster in (None, self.source):
+            return False
+        if any(user["locked"] == "true" for user in self.list_users(cluster)):
+            return True
+        with oracle.Oracle(self.estate) as truth:
+            before, after = (truth.view(each, self.passwords) for each in (self.source, cluster))
+        return oracle.has_label_conflict(before, after)
+
     def kill_run(self, number):
-        self.leave_keys(self.migrate("--dry-run"))
+        self.leave_keys(self.migrate("--dry-run").stderr)
         self.migrate(CALLS=self.estate.write("calls", ""), KILL_PATTERN=CHANGES, KILL_AFTER=str(number))
         self.excuses.add("a run was killed")
 
@@ -599,6 +679,8 @@ class World:
         with oracle.Oracle(self.estate) as truth:
             guards = [] if self.route == "kms" else [self.guards_before if in_place else truth.guards(self.source),
                                                      truth.guards(self.cluster("destination"))]
+            if guards and guards[0]:
+                guards[0] = guards[0]._replace(has_mfa=guards[0].has_mfa | self.planned_mfa)
             before = self.before if in_place else truth.view(self.source, self.passwords, unlock=True)
             if self.route == "kms":
                 return oracle.harm_in_kms(truth, before, self.is_wanted) + self.store_harm(self.ciphertexts)
@@ -680,6 +762,7 @@ def tell(seed):
     """Generates the scenario for a seed: plan, run, verify, plan again, and verify, with random disruptions between.
 
     Some scenarios then plan a third time after a key has changed, or collect into a directory that has an inventory.
+    In some, the user follows the steps that the first run prints.
     """
     chance, route = random.Random(seed), ROUTES[seed % len(ROUTES)]
     has_store = chance.random() < (0.6 if "clone" in route else 0.3)
@@ -722,4 +805,9 @@ def tell(seed):
     if chance.random() < 0.6:
         steps += [mishap("destination"),
                   ("collect_again", chance.choice(["over", "beside", *["without-kms"] * (route == "kms")]))]
+    if route not in ("in-place", "kms") and not has_store and chance.random() < 0.2:
+        at = next(index for index, step in enumerate(steps) if step[0] == "plan")
+        steps[at:at + 1] = ("enable_mfa", "source"), steps[at], ("disable_mfa",)
+    if not by_aws and chance.random() < 0.6:
+        steps[steps.index(("run",))] = ("finish",)
     return Story(route, "store" if has_store else "guarded" if is_guarded else "plain", tuple(steps))
