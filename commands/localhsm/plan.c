@@ -150,11 +150,12 @@ static const struct option_spec options[] = {
     [OPT_CHECK] = {.name = "check",
 	.type = OPTION_FLAG,
 	.help = "Exit with status 1 if any key can't be migrated. This check ignores the keys that "
-		"you exclude. The check also fails if the inventory is missing data, if a cluster "
-		"has a leftover transport key, or if the filter matches no keys. For an in-place "
-		"migration, the check fails if the source's HSMs are inconsistent. If the plan "
-		"can't choose a migration method for a user, the check fails only if a key depends "
-		"on that user"},
+		"you exclude. The check also fails if a cluster has a leftover transport key, if "
+		"the filter matches no keys, or if the inventory is missing data other than the "
+		"details of a connected key store's keys. For an in-place migration, those details "
+		"are required too, and the source's HSMs must be consistent. If the plan can't "
+		"choose a migration method for a user, the check fails only if a key depends on "
+		"that user"},
     [OPT_RUNBOOK] = {.name = "runbook",
 	.type = OPTION_PATH,
 	.flags = OPTION_WRITTEN,
