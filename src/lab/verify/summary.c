@@ -67,7 +67,7 @@ static void say_findings(struct bytes *out, const struct verification *verificat
 	    [TOPIC_TRANSPORT_KEY] = "Some transport keys weren't deleted.",
 	    [TOPIC_NEW_KEYS] = "The source has keys that are not in the plan.",
 	    [TOPIC_USERS] = "The clone still has users who were deleted from the source.",
-	    [TOPIC_QUORUM] = "A quorum value on the destination is either lower than on the source "
+	    [TOPIC_QUORUM] = "A quorum value on the destination is either lower than required "
 			     "or higher than the number of approvers.",
 	    [TOPIC_MTLS] = "The destination's mutual TLS settings don't match the source's.",
 	    [TOPIC_PLAN] = "Some keys are missing from the plan or have no migration method.",
