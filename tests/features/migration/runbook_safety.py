@@ -163,13 +163,13 @@ class ResumeTest(SmallEstate):
     @lab.exhaustive
     def test_existing_keys_with_the_same_labels_are_not_modified(self):
         self.estate.make_users("user0", cluster=self.other)
+        self.plan_to_other()
         same = ["encrypt=true", "decrypt=true", "sign=false", "verify=false"]
         for label, kind, attributes in (("data", "aes", same),
                                         ("mac", "generic-secret", [*same, "wrap-with-trusted=true"]),
                                         ("localhsm-migrate-user0", "aes", ["wrap=true"])):
             self.on_other("user0", "key", "generate-symmetric", kind, "--label", label, "--key-length-bytes", "32",
                           "--attributes", *attributes)
-        self.plan_to_other()
         self.assertRegex(self.migrate(status=1).stderr, 'Stop: .* same labels as keys to migrate.*\n.*"data"')
         # No key list shows that the generic secret is another key, so only the final check reports that one.
         self.on_other("user0", "key", "set-attribute", "--filter", "attr.label=data", "--name", "label", "--value",
