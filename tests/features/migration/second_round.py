@@ -164,8 +164,8 @@ class LabelsTest(Case):
     def test_a_replaced_key_can_be_relabeled_and_excluded(self):
         self.estate.ask("key", "generate-symmetric", "aes", "--label", "trial", "--key-length-bytes", "32",
                         "--cluster-id", self.other, as_user=login("user0"))
-        summary = self.migrate(status=1).stdout
-        advice = re.search(r"--leave-key KEY'.\n.*migrated key (0x\w+), original (0x\w+)", summary)
+        errors = self.migrate(status=1).stderr
+        advice = re.search(r"--leave-key KEY'.\n.*migrated key (0x\w+), original (0x\w+)", errors)
         self.change(self.other, advice[1], "label", "retired")
         self.verify(self.run_new_plan("--leave-key", advice[2]))
 

@@ -178,7 +178,7 @@ class VerdictTest(lab.LabTest):
 
     def test_the_destination_needs_the_mfa_that_the_plan_recorded(self):
         world = self.make_world(worlds.Story("cluster", "plain", ()))
-        for step in ("enable_mfa", "source"), ("plan", "estate"), ("disable_mfa",):
+        for step in ("enable_mfa", "source"), ("plan", "lists"), ("disable_mfa",):
             world.take_step(*step)
         self.assertVerdicts(world, (("run",), True), (("enable_mfa", "destination"), False))
 

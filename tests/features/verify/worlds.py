@@ -476,7 +476,7 @@ class World:
             self.plans_lists = self.collect() if basis == "lists" else None
             self.late = set()
             self.note_users_there()
-            self.planned_mfa = {user["username"] for user in self.list_users(self.source) if user["mfa"]}
+            self.note_mfa()
             self.excuses -= {STALE, "the plan lacked a password"}
             if self.plans_lists and self.lines != self.passwords:
                 self.excuses.add("the plan lacked a password")
@@ -492,10 +492,15 @@ class World:
                                  *(["--leave-key", *self.left] if self.left else []), "--runbook", "book")
         if result.status == 0:
             self.last_plan, self.options = arguments, options
+            if "--inventory" not in arguments:
+                self.note_mfa()
             self.undecided = {key["label"] for key in json.loads(self.estate.read("book/plan.json"))["keys"]
                               if key["route"] == "undecided"}
         else:
             self.excuses.add(STALE)
+
+    def note_mfa(self):
+        self.planned_mfa = {user["username"] for user in self.list_users(self.source) if user["mfa"]}
 
     def source_labels(self):
         answer = self.estate.cli("key", "list", "--max-items", "999", "--cluster-id", self.source, as_user=lab.ADMIN)
@@ -595,7 +600,7 @@ class World:
         """Replaces the destination's own trust anchors if there is no room for the source's."""
         def list_anchors(side):
             answer = self.estate.ask("cluster", "mtls", "list-trust-anchors", "--cluster-id", self.cluster(side))
-            return {anchor["certificate"]: anchor["certificate-reference"] for anchor in answer["trust-anchors"]}
+            return {anchor["certificate"]: anchor["certificate-reference"] for anchor in answer["trust_anchors"]}
 
         wanted, actual = list_anchors("source"), list_anchors("destination")
         for certificate in sorted(wanted.keys() - actual.keys()):
