@@ -343,6 +343,17 @@ class Estate:
     def lab_command(self, *words, **more):
         return self.run("localhsm", *words, check=True, **more)
 
+    def lab_verdict(self, *words, **more):
+        """A command of localhsm that judges something. Its status must agree with its verdict, which may be either."""
+        result = self.run("localhsm", *words, **more)
+        if result.stdout.startswith("{"):
+            is_valid = result.answer["error_code"] == 0 and result.status == int(not result.data["passed"])
+        else:
+            is_valid = result.stdout != "" and result.status in (0, 1)
+        if not is_valid:
+            raise CommandFailed(str(result))
+        return result
+
     def session(self, *lines, **more):
         """A here-document to `cloudhsm-cli interactive`."""
         text = "".join(line + "\n" for line in lines)

@@ -63,7 +63,7 @@ class OwnCommandsTest(LabTest):
             self.assertEqual(COMMANDS[path].members[:2], ["passed", "summary"], path)
         for command, option in options("fail-on"):
             self.assertIn("never", option["choices"], command.path)
-        self.assertEqual({command.path for command, _ in options("check")}, {"compare", "plan"})
+        self.assertEqual({command.path for command, _ in options("check")}, {"plan"})
 
     def test_output_formats(self):
         estate = self.lab.estate("none")
@@ -125,7 +125,7 @@ class OwnCommandsTest(LabTest):
                                    "There is no cluster green in this estate. Run 'localhsm status' to list the "
                                    "clusters")
                 result = ask("blue")
-                self.assertEqual(result.status, int(command.path == "approve"), str(result))
+                self.assertEqual(result.status, int(command.path in ("approve", "compare")), str(result))
                 self.assertNotIn("There is no cluster", result.stdout)
 
     def test_set_without_a_value_shows_the_current_setting(self):
@@ -164,7 +164,7 @@ class OwnCommandsTest(LabTest):
         rehearsed.lab_command("cloudhsmv2", "describe-clusters")
         cases = [(rehearsed, words) for words in (
             "status", "check", "plan --to kms", "report", "audit-log", "api-log --output text", "check --help",
-            "compare --source-snapshot before --output text --check", "check --cluster-id " + "x" * 30,
+            "compare --source-snapshot before --output text", "check --cluster-id " + "x" * 30,
             "api-log --since yesterday", "status --region eu-west-1")]
         cases += [(migrated, "verify --plan runbook/plan.json --inventory runbook/lists-real")]
         for estate, words in cases:

@@ -470,7 +470,7 @@ class DeclaredTest(LabTest):
     def test_clones_share_what_both_declare(self):
         estate = self.lab.estate("declared")
         clusters = estate.lab_command("apply", "estate.json").data["clusters"]
-        data = estate.lab_command("compare", "--source-cluster-id", clusters[0]["cluster-id"],
+        data = estate.lab_verdict("compare", "--source-cluster-id", clusters[0]["cluster-id"],
                                   "--destination-cluster-id", clusters[1]["cluster-id"]).data
         self.assertTrue(data["clones"])
         told = {(difference["kind"], difference.get("label", difference["name"]))

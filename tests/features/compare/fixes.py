@@ -107,7 +107,7 @@ class FixingTest(LabTest):
         self.must(self.destination, "admin", "quorum token-sign set-quorum-value --service user --value 2")
 
     def compare(self):
-        return self.estate.lab_command("compare", "--source-cluster-id", self.source, "--destination-cluster-id",
+        return self.estate.lab_verdict("compare", "--source-cluster-id", self.source, "--destination-cluster-id",
                                        self.destination, "--delete").data
 
     @staticmethod
@@ -163,7 +163,7 @@ class FixingTest(LabTest):
                     self.estate.run("bash", "-c", finding["command"], env=lab.ADMIN, check=True)
 
     def commands(self, *options):
-        found = self.estate.lab_command("compare", self.source, self.destination, *options).data["differences"]
+        found = self.estate.lab_verdict("compare", self.source, self.destination, *options).data["differences"]
         return [each["command"] for each in found if "command" in each]
 
     def test_key_whose_deletion_an_hsm_missed_is_not_restored(self):
@@ -224,7 +224,7 @@ class FixingTest(LabTest):
             --cloud-hsm-cluster-id {self.destination} --key-store-password {PASSWORD} \\
             --trust-anchor-certificate file://$LOCALHSM_CLIENT/etc/customerCA.crt""")
         self.assertEqual([line.split()[1] for line in self.commands("--delete")], ["replicate"])
-        found = self.estate.lab_command("compare", self.source, self.destination).data["differences"]
+        found = self.estate.lab_verdict("compare", self.source, self.destination).data["differences"]
         self.assertCountEqual([each["label"] for each in found if "has a KMS key store" in each.get("reason", "")],
                               ["set", "given", "taken", "replaced", "extra"])
 
@@ -270,7 +270,7 @@ class FixingTest(LabTest):
         self.must(self.source, "admin", self.drop("gus"), self.make("gus", "admin"), self.drop("hal"))
         for name in "gus", "hal":
             self.must(self.destination, name, f"{GENERATE} {name}")
-        found = self.estate.lab_command("compare", self.source, self.destination).data["differences"]
+        found = self.estate.lab_verdict("compare", self.source, self.destination).data["differences"]
         users = [each for each in found if each["kind"] in ("user", "role")]
         self.assertCountEqual([each["name"] for each in users], ["gus", "hal"])
         for user in users:
@@ -323,7 +323,7 @@ class ClientEntryTest(LabTest):
             entry["options"]["disable_key_availability_check"] = takes_one_hsm
             with open(estate.config_path(), "w", encoding="utf-8") as file:
                 json.dump(config, file)
-            [key] = estate.lab_command("compare", "--source-cluster-id", source, "--destination-cluster-id",
+            [key] = estate.lab_verdict("compare", "--source-cluster-id", source, "--destination-cluster-id",
                                        destination).data["differences"]
             self.assertEqual("command" in key, takes_one_hsm, key)
 
@@ -344,14 +344,14 @@ class MaskedInventoryTest(LabTest):
             twins = lab.Estate(self.lab, name)
             twins.lab_command("set", "password-cost", "fast")
             twins.lab_command("twin", estate.path(name), "--password", PASSWORD)
-            difference, = twins.lab_command("compare", source, destination).data["differences"]
+            difference, = twins.lab_verdict("compare", source, destination).data["differences"]
             return difference
 
         masked = compare_twins("masked", "--mask")
         self.assertNotIn("command", masked)
         self.assertIn("collect a new inventory without that option", masked["reason"])
         estate.ask(*compare_twins("plain")["command"].split(), as_user=lab.ALICE)
-        estate.lab_command("compare", source, destination, "--check")
+        estate.lab_command("compare", source, destination)
 
 
 class ReplacedCredentialsTest(LabTest):
@@ -365,7 +365,7 @@ class ReplacedCredentialsTest(LabTest):
         self.assertEqual(self.differences(), [])
 
     def differences(self):
-        found = self.estate.lab_command("compare", "--source-cluster-id", self.source, "--destination-cluster-id",
+        found = self.estate.lab_verdict("compare", "--source-cluster-id", self.source, "--destination-cluster-id",
                                         self.destination).data["differences"]
         return [(each["kind"], each["name"], each["source"], each["destination"]) for each in found]
 
@@ -378,7 +378,7 @@ class ReplacedCredentialsTest(LabTest):
                           "-out new.crt -subj /CN=new -days 3650")
         self.on_source("cluster mtls set-enforcement --level cluster")
         self.assertEqual(self.differences(), [("mtls", "enforcement", "cluster", "none")])
-        enforcement, = self.estate.lab_command("compare", self.source, self.destination).data["differences"]
+        enforcement, = self.estate.lab_verdict("compare", self.source, self.destination).data["differences"]
         self.assertRegex(enforcement["reason"], "KMS key store.*install a trusted.*restart.*set-enforcement")
         self.on_source("cluster mtls set-enforcement --level none")
         self.on_source("cluster mtls deregister-trust-anchor --certificate-reference 0x01")
@@ -404,7 +404,7 @@ class ApprovalTest(LabTest):
             return estate.session(*lines, words=["--cluster-id", destination]).answers
 
         def report():
-            text = estate.lab_command("compare", source, destination, "--output", "text").stdout
+            text = estate.lab_verdict("compare", source, destination, "--output", "text").stdout
             return " ".join(text.split()), re.findall(r"(?m)^  (?:Fix|Then) +(.*)$", text)
 
         on_destination(*["login --username bob --role crypto-user --password wrong-passw0rd"] * 12)
@@ -433,10 +433,10 @@ class ApprovalTest(LabTest):
         source, destination = estate.clusters["source"], estate.clusters["destination"]
         estate.ask(*f"{GENERATE} extra --manage-key-quorum-value 2 --use-key-quorum-value 2".split(),
                    "--share-crypto-users", "bob", "--cluster-id", destination, as_user=lab.ALICE)
-        text = estate.lab_command("compare", source, destination, "--delete", "--output", "text").stdout
+        text = estate.lab_verdict("compare", source, destination, "--delete", "--output", "text").stdout
         self.assertNotIn("approval", text)
         estate.ask(*re.search(r"(?m)^  Fix +cloudhsm-cli (key delete .*)$", text)[1].split(), as_user=lab.ALICE)
-        estate.lab_command("compare", source, destination, "--check")
+        estate.lab_command("compare", source, destination)
 
 
 class QuorumOrderTest(LabTest):
@@ -452,7 +452,7 @@ class QuorumOrderTest(LabTest):
             self.assertEqual([0, 0, 0], [answer["error_code"] for answer in answers], answers)
 
         def order(source, destination):
-            found = estate.lab_command("compare", "--source-cluster-id", source, "--destination-cluster-id",
+            found = estate.lab_verdict("compare", "--source-cluster-id", source, "--destination-cluster-id",
                                        destination).data["differences"]
             return [each["name"] for each in found if "command" in each]
 

@@ -49,7 +49,7 @@ class MovingTest(LabTest):
         return self.unwrap(label, label, options, **more)
 
     def compare(self, *words):
-        return self.estate.lab_command("compare", "--source-cluster-id", self.source, "--destination-cluster-id",
+        return self.estate.lab_verdict("compare", "--source-cluster-id", self.source, "--destination-cluster-id",
                                        self.destination, "--delete", *words).data
 
     def differences(self, *words):
@@ -145,7 +145,7 @@ class UnrelatedTest(MovingTest):
         # Without --delete, a key that only the destination has gets a warning instead of a command.
         self.make(f"{AES} unique")
         self.source, self.destination = self.destination, self.source
-        reversed_ = self.estate.lab_command("compare", "--source-cluster-id", self.source, "--destination-cluster-id",
+        reversed_ = self.estate.lab_verdict("compare", "--source-cluster-id", self.source, "--destination-cluster-id",
                                             self.destination).data["differences"]
         unique, = (each for each in reversed_ if each.get("label") == "unique")
         self.assertNotIn("command", unique)

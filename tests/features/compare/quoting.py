@@ -37,7 +37,7 @@ class HostileTextTest(LabTest):
         return [user["username"] for user in self.estate.ask("user", "list", "--cluster-id", cluster)["users"]]
 
     def commands(self):
-        differences = self.estate.lab_command("compare", "--source-cluster-id", self.source, "--destination-cluster-id",
+        differences = self.estate.lab_verdict("compare", "--source-cluster-id", self.source, "--destination-cluster-id",
                                               self.destination).data["differences"]
         return list(dict.fromkeys(each["command"] for each in differences if "command" in each))
 

@@ -59,7 +59,7 @@ class Clones:
         return {(user["username"], user["role"]) for user in users}
 
     def compare(self, *words):
-        return self.estate.lab_command("compare", "--source-cluster-id", self.source, "--destination-cluster-id",
+        return self.estate.lab_verdict("compare", "--source-cluster-id", self.source, "--destination-cluster-id",
                                        self.destination, *words).data["differences"]
 
     def follow_once(self, differences):

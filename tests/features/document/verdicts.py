@@ -185,12 +185,12 @@ class VerdictTest(LabTest):
     def test_compare_and_plan(self):
         estate = self.lab.estate("saved")
         compare = ("compare", "--source-snapshot", "lab.snapshot")
-        self.assertEqual(self.verdict(estate, *compare, "--check")["summary"], "The clusters match.")
+        self.assertEqual(self.verdict(estate, *compare)["summary"], "The clusters match.")
         estate.ask("key", "generate-symmetric", "aes", "--label", LABEL, "--key-length-bytes", "16",
                    "--attributes", "extractable=false", as_user=ALICE)
-        self.assertEqual(self.verdict(estate, *compare, "--check")["summary"], "The clusters have 1 difference.")
-        self.assertIs(estate.lab_command(*compare).data["passed"], False)
-        self.assertRegex(estate.lab_command(*compare, "--output", "text").stdout,
+        self.assertEqual(self.verdict(estate, *compare)["summary"], "The clusters have 1 difference.")
+        self.assertEqual(estate.run("localhsm", *compare).status, 1)
+        self.assertRegex(estate.lab_verdict(*compare, "--output", "text").stdout,
                          r"\nKey 0x\w+ \(" + re.escape(MARKUP))
         self.assertTrue(self.verdict(estate, "plan", "--to", "cluster", "--region", "eu-west-1", "--check")["passed"])
         self.assertEqual(self.verdict(estate, "plan", "--to", "kms", "--check")["summary"],

@@ -109,7 +109,7 @@ class InPlaceTest(LabTest):
         clone = self.estate.up("clone", "--hsm-type", "hsm2m.medium", "--source-backup-id",
                                newest["BackupId"])["cluster-id"]
         compare = ("compare", "--source-cluster-id", clone, "--destination-cluster-id", self.cluster)
-        lost, = self.estate.lab_command(*compare).data["differences"]
+        lost, = self.estate.lab_verdict(*compare).data["differences"]
         self.assertEqual(lost["label"], "late")
         self.estate.ask(*lost["command"].split(), as_user=ADMIN,
                         env={f"DESTINATION_{name}": value for name, value in ADMIN.items()})

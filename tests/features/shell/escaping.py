@@ -80,7 +80,7 @@ class KeyTest(TextLab):
         words = ("localhsm", "compare", "--source-cluster-id", self.source, "--destination-cluster-id",
                  self.destination)
         self.show(*words, env=ALICE, says="owned")
-        self.assertIn(LABEL, [row.get("label") for row in self.estate.lab_command(*words[1:]).data["differences"]])
+        self.assertIn(LABEL, [row.get("label") for row in self.estate.lab_verdict(*words[1:]).data["differences"]])
 
     def test_completion(self):
         """Tab completion must escape key labels and file names."""

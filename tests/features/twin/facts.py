@@ -104,7 +104,7 @@ class TwinTest(LabTest):
 
 class Compare(TwinTest):
     def compare(self, *words):
-        self.compared = self.estate.lab_command("compare", *(words or BOTH), "--delete").data
+        self.compared = self.estate.lab_verdict("compare", *(words or BOTH), "--delete").data
         return [(each.get("label", each["name"]), each["kind"], each.get("member"),
                  " ".join(each.get("command", "").split()[:2])) for each in self.compared["differences"]]
 

@@ -143,11 +143,13 @@ class EverydayTest(LabTest):
         self.name(other, "far green", "eu-west-1")
         ids = {"blue": self.first, "far green": other}
         both = ["--source-cluster-id", "blue", "--destination-cluster-id", "far green"]
-        for words in (["audit-log", "--cluster-id", "far green"], ["compare", *both], ["plan", *both],
+        for words in (["audit-log", "--cluster-id", "far green"], ["plan", *both],
                       ["check", "--cluster-id", "far green", "--output", "csv"], ["join", "--cluster-id", "blue"]):
             by_name, by_id = (re.sub(r'"date": ".*"', "", self.estate.lab_command(*given).stdout)
                               for given in (words, [ids.get(word, word) for word in words]))
             self.assertEqual(by_name, by_id)
+        self.assertEqual(self.estate.lab_verdict("compare", *both).data,
+                         self.estate.lab_verdict("compare", self.first, other).data)
         for kind in "unreachable", "throttled":
             fault = self.estate.lab_command("fault", "set", "--kind", kind, "--cluster-id", "far green").data
             self.assertEqual(fault["cluster-id"], other)
