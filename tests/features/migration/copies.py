@@ -105,7 +105,7 @@ class CopiesTest(LabTest):
 
         Its report lists every unpaired key, but lists a pair only if the two keys differ.
         """
-        report = estate.lab_command("compare", *both(*ids)).data
+        report = estate.lab_verdict("compare", *both(*ids)).data
         alone = {side: set() for side in SIDES}
         unknown = set()
         for each in report["differences"]:

@@ -104,7 +104,7 @@ class RoundTrip(LabTest):
 
     def test_clones_stay_clones(self):
         estate, twin, _ = self.check_twin("clones", clusters=("source", "destination"))
-        answer = twin.lab_command("compare", "--source-cluster-id", estate.clusters["source"],
+        answer = twin.lab_verdict("compare", "--source-cluster-id", estate.clusters["source"],
                                   "--destination-cluster-id", estate.clusters["destination"]).data
         self.assertTrue(answer["clones"])
 
