@@ -177,23 +177,31 @@ int estate_settle(struct estate *estate, struct error *err)
 	return rc;
 }
 
-/* A smaller change could fit into the space that a failed command left in the write-ahead log. */
-#define WRITE_TEST_SIZE ((size_t)64 * 1024)
+/*
+ * Fewer commits could fit into the space that a failed command left in the write-ahead log. One
+ * large commit would also grow the database file, and so keep the free space that it found.
+ */
+#define WRITE_TEST_COMMITS 16
 
 int estate_check_writable(struct estate *estate, int wait_ms, struct error *err)
 {
 	static const char name[] = "write-test";
-	char *filler = calloc(WRITE_TEST_SIZE + 1, 1);
-	int rc = filler ? store_begin_within(estate->store, STORE_FLUSH, wait_ms, err)
-			: error_raise(err, ERR_MEMORY);
+	int rc = 0;
 
-	if (rc == 0) {
-		/* The database writes the row's pages, although the row never becomes visible. */
-		rc = store_setting_set(estate->store, name, memset(filler, 'x', WRITE_TEST_SIZE), err);
+	for (int i = 0; rc == 0 && i < WRITE_TEST_COMMITS; i++) {
+		rc = store_begin_within(
+		    estate->store, i == 0 ? STORE_FLUSH : STORE_NO_FLUSH, wait_ms, err);
+		if (rc != 0)
+			break;
+		/* The database writes the row's page, although the row never becomes visible. */
+		rc = store_setting_set(estate->store, name, "", err);
 		if (rc == 0)
 			rc = store_setting_remove(estate->store, name, err);
 		rc = store_end(estate->store, rc, err);
+		/* Earlier changes can need space in the database file, so let them take it first. */
+		if (i == 0)
+			store_checkpoint(estate->store);
 	}
-	free(filler);
+	store_checkpoint(estate->store);
 	return rc;
 }

@@ -397,6 +397,23 @@ class DoctorTest(LabTest):
                                check=True)
         self.assertRegex(done.stdout, r"(?m)^broken +estate .*[Nn]o space")
 
+    def test_the_write_test_leaves_an_almost_full_disk_usable(self):
+        if not namespaces.WITH_MOUNTS.get("root"):
+            self.skipTest("user namespaces cannot be created here")
+        self.start()
+        script = f"""mkdir disk && mount -t tmpfs -o size=8m none disk && cp -a "$LOCALHSM_HOME" original
+            export LOCALHSM_HOME=$PWD/disk/estate
+            for free in $(seq 70 15 160) 1000; do
+                rm -rf disk/* && cp -a original disk/estate && {KEY} >/dev/null
+                head -c $((($(df -k --output=avail disk | tail -n 1) - free) * 1024)) /dev/zero >disk/fill
+                localhsm doctor >/dev/null && status=0 || status=$?
+                {KEY} >/dev/null
+                echo $free $status
+            done"""
+        done = self.estate.run(*namespaces.WITH_MOUNTS["root"], "unshare", "--mount", "bash", "-ec", script,
+                               check=True)
+        self.assertEqual("1000 0", done.stdout.splitlines()[-1])
+
     def test_expiring_client_certificate_of_a_library_is_reported(self):
         self.start("mtls")
         self.type("openssl req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=app -keyout app.key |"
