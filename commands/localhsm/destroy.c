@@ -7,8 +7,10 @@
 #include "cli/args.h"
 #include "commands/localhsm/app.h"
 #include "commands/localhsm/removal.h"
+#include "lab/workspace.h"
 #include "localhsm/share.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 enum option { OPT_YES, OPT_NAME };
@@ -77,6 +79,8 @@ static int run(struct command_context *context, const struct args *args, struct 
 				    : confirm_local(args, home, err);
 	if (rc == 0)
 		rc = removal_run(context, destroy, &view, reply, err);
+	if (rc == 0)
+		workspace_sweep(getenv);
 	if (rc == 0 && view.is_shared)
 		context_summarize(context,
 		    "Deleted the shared estate '%s' from the database, for all hosts.", view.name);
@@ -108,6 +112,9 @@ const struct command command_destroy = {
 	"history of interactive sessions. If a configuration entry has an IP address but no "
 	"cluster ID, that entry is also kept. To replace the entry, run 'configure-cli -a <HSM "
 	"IP>'.\n\n"
+	"If 'localhsm run' or 'localhsm drill' was killed, its temporary directory can contain a "
+	"copy of the estate. The command also deletes such directories, if they belong to you and "
+	"are in TMPDIR, XDG_RUNTIME_DIR, /tmp, /var/tmp, or /dev/shm.\n\n"
 	"The next 'localhsm up' command starts with an empty estate, and updates the remaining "
 	"client configuration files for the new cluster. For details, see "
 	"localhsm-environment(7).",

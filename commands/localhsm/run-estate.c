@@ -93,6 +93,8 @@ int run_copy_own_estate(struct app *app, const struct scratch *scratch,
 	int rc = host_open_estate(&app->host, false, err);
 
 	contents->is_copy = rc == 0;
+	if (rc == 0 && stat(app->host.home.estate, &contents->original) != 0)
+		rc = error_raise(err, ERR_ESTATE_READ, app->host.home.estate, strerror(errno));
 	if (rc == 0)
 		rc = snapshot_save(app->host.estate, workspace_path(scratch, OWN_SNAPSHOT, path),
 		    false, NULL, err);

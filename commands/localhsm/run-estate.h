@@ -8,6 +8,7 @@
 #include "base/attributes.h"
 
 #include <stddef.h>
+#include <sys/stat.h>
 
 struct app;
 struct command_context;
@@ -38,6 +39,7 @@ struct fresh_contents {
 	bool needs_waits; /* True to replace a stored 'lag none' with 'lag short'. */
 	/* True if the estate and the client configuration are copies from run_copy_own_estate(). */
 	bool is_copy;
+	struct stat original; /* With 'is_copy', the directory of the user's estate. */
 	/* True to leave the copy of the client configuration as it is, even if it has no cluster.
 	 */
 	bool keeps_client;

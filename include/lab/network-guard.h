@@ -53,6 +53,8 @@ bool network_find_aws_file(char path[PATH_MAX]);
  */
 MUST_CHECK int network_guard(
     enum network_policy policy, network_warn_fn *warn, void *context, struct error *err);
+/* Returns true if network_guard() has moved this process into a namespace. */
+bool network_is_blocked(void);
 /* Fails with ERR_RUN if the estate in 'home' uses a database that requires network access. */
 MUST_CHECK int network_check_estate(const char *home, struct error *err);
 

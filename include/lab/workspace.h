@@ -21,6 +21,8 @@ struct error;
  */
 MUST_CHECK int workspace_make(
     struct scratch *scratch, char *(*variable)(const char *name), struct error *err);
+/* Deletes the temporary directories that this user's killed commands left behind. */
+void workspace_sweep(char *(*variable)(const char *name));
 /* Deletes the temporary directory and its contents, if it was created. Fails with ERR_RUN. */
 MUST_CHECK int workspace_remove(struct scratch *scratch, struct error *err);
 

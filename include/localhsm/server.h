@@ -17,6 +17,7 @@
 struct error;
 struct host;
 struct secret;
+struct stat;
 struct server;
 
 #define SERVER_PORT 4577
@@ -83,6 +84,10 @@ struct server_access {
 	 * address must then be a loopback address.
 	 */
 	bool checks_users;
+	/* With 'checks_users', the sentence that says how to admit other users. */
+	const char *admission_advice;
+	/* If the estate is a copy, the original's directory, whose users are admitted. Or NULL. */
+	const struct stat *original;
 };
 
 /*

@@ -97,6 +97,11 @@ const char *connection_cluster_id(const struct connection *connection)
 	return config_cluster_id(connection->client->config, connection->index);
 }
 
+const char *connection_reached_cluster(const struct connection *connection)
+{
+	return connection->cluster_id;
+}
+
 enum user_role connection_role(const struct connection *connection)
 {
 	return connection->role;

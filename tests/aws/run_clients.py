@@ -12,6 +12,7 @@ import sys
 import tempfile
 import unittest
 
+import namespaces
 from endpoint_case import EndpointTest
 from namespaces import HAS_NAMESPACES
 
@@ -181,6 +182,21 @@ class ClientsTest(EndpointTest):
                       if line.startswith("export ") for word in shlex.split(line)[1:])
         for name in "no_proxy", "NO_PROXY":
             self.assertLess(ours, set(parsed[name].split(",")))
+
+    def test_print_env_falls_back_to_shared_memory_and_then_fails(self):
+        if not namespaces.WITH_MOUNTS.get("root"):
+            self.skipTest("user namespaces cannot be created here")
+        settings = self.estate.lab_command("serve", "--print-env").stdout
+        show = 'echo $? $AWS_ACCESS_KEY_ID $AWS_REGION; stat -c %a $AWS_DATA_PATH $AWS_DATA_PATH/endpoints.json'
+        mount = 'mount -t tmpfs -o "$0" none /dev/shm; cd /; umask 0; exec "$@"'
+        for shell in filter(None, map(shutil.which, ("bash", "dash", "zsh"))):
+            for way in 'eval "$SETTINGS"', 'eval $(echo "$SETTINGS")':
+                for mode, expected in ("rw", "0 test us-east-1\n755\n644\n"), ("ro", "1 test us-east-1\n"):
+                    done = self.estate.run(*namespaces.WITH_MOUNTS["root"], "unshare", "--mount", "sh", "-ec", mount,
+                                           mode, shell, "-c", f"{way}; {show}",
+                                           env={"SETTINGS": settings, "TMPDIR": "/missing", "AWS_REGION": "us-east-1"})
+                    self.assertEqual(expected, done.stdout, done)
+                    self.assertEqual(mode == "ro", "Cannot write the endpoint table" in done.stderr, done)
 
     def test_region_can_replace_the_profile(self):
         self.estate.write("session.py", "import boto3; s = boto3.Session(); "

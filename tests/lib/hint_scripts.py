@@ -546,6 +546,7 @@ ADVISED = [
     ("application.c", "--cluster-id <CLUSTER ID>", ("applications/openssl-commands.sh", "name MANY_CLUSTERS")),
     ("approval.c", "delete --scope user", ("terminal/hints.py", "A used token is unknown")),
     ("approval.c", "localhsm approve", ("terminal/hints.py", '"QUORUM_TOO_FEW"')),
+    ("create.c", "can't send a mode", ("features/run/scripts.py", "def test_the_fix_for_a_missing_mode_works")),
     ("client.c", "shows the clients", "LUNA_MISSING of a client"),
     ("connect-hints.c", "%s. Run '", ("terminal/next_steps.py", "test_addresses_that_are_no_longer_those")),
     ("connect-hints.c", "The cluster is not in the estate", ("terminal/next_steps.py", "test_several_clusters")),

@@ -39,6 +39,7 @@ int lunash_prepare(struct command_context *context, const struct command *comman
 	app->args = args;
 	app->is_unknown_client = false;
 	rc = command->needs & LUNASH_APPLIANCE ? load_appliance(app, err) : 0;
+	context_set_cluster(context, app->appliance.address);
 	if (rc == 0 && (command->needs & LUNASH_SO))
 		rc = luna_so_check(&app->so, &app->appliance, err);
 	if (rc == 0 && (command->needs & LUNASH_PARTITION) && lunash_option(app, "partition"))

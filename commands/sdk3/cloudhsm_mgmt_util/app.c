@@ -20,6 +20,11 @@ int cmu_prepare(struct command_context *context, const struct command *command,
 
 	app->command = command;
 	host_begin_entry(&app->base.host);
+	for (size_t i = 0; i < app->n_servers; i++) {
+		if (cmu_is_target(app, &app->servers[i]))
+			context_set_cluster(
+			    context, connection_reached_cluster(app->servers[i].connection));
+	}
 	if ((command->needs & CMU_SERVER_MODE) != 0 && !app->selected)
 		return error_raise(err, ERR_SERVER_MODE);
 	return 0;

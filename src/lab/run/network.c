@@ -20,6 +20,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+static bool is_blocked;
+
 /* The static functions in this file return 0 on success, or an errno value on failure. */
 
 static int write_setting(const char *path, const char *text)
@@ -181,7 +183,8 @@ int network_guard(
 	if (policy != NETWORK_KEPT && denial == 0) {
 		const int failure = enter();
 
-		if (failure == 0)
+		is_blocked = failure == 0;
+		if (is_blocked)
 			return 0;
 		return error_raisef(err, ERR_RUN,
 		    "Cannot create a network namespace: %s. Try again%s", strerror(failure),
@@ -211,6 +214,11 @@ int network_guard(
 			      "command uses the programs or libraries in that directory, it could "
 			      "change your real clusters");
 	return 0;
+}
+
+bool network_is_blocked(void)
+{
+	return is_blocked;
 }
 
 int network_check_estate(const char *home, struct error *err)

@@ -15,6 +15,10 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+/* The directories that can contain the temporary directory, in order of preference. */
+#define PLACES(variable)                                                                           \
+	variable("TMPDIR"), "/tmp", variable("XDG_RUNTIME_DIR"), "/var/tmp", "/dev/shm"
+
 /*
  * Returns true if the temporary directory can be created in 'base'. The path can't contain ':',
  * because it is added to PATH, or '$', because the AWS CLI expands variables in paths. The file
@@ -28,10 +32,19 @@ static bool is_suitable(const char *base)
 	       statvfs(base, &status) == 0 && (status.f_flag & ST_NOEXEC) == 0;
 }
 
+void workspace_sweep(char *(*variable)(const char *name))
+{
+	const char *const places[] = {PLACES(variable)};
+
+	for (size_t i = 0; i < ARRAY_LENGTH(places); i++) {
+		if (places[i])
+			scratch_sweep(&scratch_workspaces, places[i]);
+	}
+}
+
 int workspace_make(struct scratch *scratch, char *(*variable)(const char *name), struct error *err)
 {
-	const char *const places[] = {
-	    variable("TMPDIR"), "/tmp", variable("XDG_RUNTIME_DIR"), "/var/tmp", "/dev/shm"};
+	const char *const places[] = {PLACES(variable)};
 	char base[PATH_MAX];
 
 	for (size_t i = 0; i < ARRAY_LENGTH(places); i++) {

@@ -13,6 +13,7 @@ import sys
 import time
 
 import lab
+import namespaces
 import sanitizers
 from lab import ALICE, PASSWORD, PROGRAMS, LabTest
 from sharing import local_only
@@ -102,6 +103,28 @@ class CommandTest(RunTest):
             self.assertRegex(done.stderr, "^localhsm run: .*" + text)
         self.assertUsage(self.run_it("--"), "<COMMAND>")
 
+    def test_lost_diagnostics_fail_the_run(self):
+        clean = ("sh", "-c", 'rm -rf "$TMPDIR"/*; exit $0')
+        done = self.run_it("--", *clean, "0")
+        self.assertEqual(125, done.status, done)
+        self.assertRegex(done.stderr, "(?s)Can't show the errors.*-- env TMPDIR=")
+        self.assertEqual(7, self.run_it("--", *clean, "7").status)
+        self.assertEqual("", self.run_it("--fail-on", "never", "--", *clean, "0", check=True).stderr)
+        os.mkdir(own := self.estate.path("own"))
+        self.assertEqual("", self.run_it("--", "env", f"TMPDIR={own}", *clean, "0", check=True).stderr)
+
+    def test_a_full_temporary_directory_does_not_hide_a_mistake(self):
+        if not namespaces.WITH_MOUNTS.get("root"):
+            self.skipTest("user namespaces cannot be created here")
+        outer = (*namespaces.WITH_MOUNTS["root"], "unshare", "--mount", "sh", "-ec",
+                 'mount -t tmpfs -o size=1m none "$TMPDIR"; exec localhsm run --network -- sh -c "$0"')
+        fill = 'cat /dev/zero >"$TMPDIR/fill"; '
+        many = "seq -f 'key delete --filter attr.label=%g' 1000 | cloudhsm-cli interactive | wc"
+        for script, status, text in ("cloudhsm-cli key lsit; true", 1, "Cause: .*'lsit'"), (many, 125, "is full"):
+            done = self.estate.run(*outer, fill + script, env=self.env)
+            self.assertEqual(status, done.status, done)
+            self.assertRegex(done.stderr, text)
+
     def test_command_inherits_signal_state_limits_and_descriptors(self):
         show = "grep -hE '^(SigIgn|SigBlk|Max core)' /proc/self/status /proc/self/limits; ls /proc/self/fd"
         # Stop the sanitizers from lowering the core dump limit before main() starts.
@@ -176,6 +199,17 @@ class SignalTest(RunTest):
             socket.create_connection(("127.0.0.1", int(url.rpartition(":")[2])))
         self.script("true")
         os.rmdir(lookalike)
+
+    def test_destroy_removes_the_copy_of_a_killed_run_but_not_of_a_live_one(self):
+        with self.catcher("--strict") as (live, (_, _, _, live_home)):
+            with self.catcher("--strict") as (killed, (_, _, _, home)):
+                killed.kill()
+                killed.communicate()
+            self.assertTrue(os.path.exists(os.path.join(home, "estate.key")))
+            self.estate.lab_command("destroy", "--yes", env=self.env)
+            self.assertEqual((False, True), (os.path.exists(home), os.path.exists(live_home)))
+            live.terminate()
+            live.communicate()
 
     def test_terminal_signals_arrive_once_and_job_control_works(self):
         self.estate.write("catcher.py", CATCHER)

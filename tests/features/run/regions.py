@@ -34,17 +34,23 @@ class RegionsTest(LabTest):
 
     def test_both_regions_are_named_after_a_success_or_a_failure(self):
         self.estate.lab_command("set", "logs", "changes")
-        self.assertRegex(self.summary(DESCRIBE), NOTE)
+        self.assertRegex(self.summary(DESCRIBE, status=1), NOTE)
         self.assertRegex(self.summary("localhsm kms describe-key --key-id alias/app", status=254), NOTE)
 
+    def test_the_run_fails_by_default_and_its_advice_works(self):
+        self.assertRegex(self.start("run", DESCRIBE, status=1).stderr, NOTE + ".*\n.*add '--fail-on never'")
+        said = self.start("run", DESCRIBE, "--fail-on", "never").stderr
+        self.assertRegex(said, NOTE)
+        self.assertNotIn("--fail-on", said)
+
     def test_requests_decide_instead_of_the_environment(self):
-        self.assertRegex(self.summary(f"{DESCRIBE} --region eu-west-1", region="us-east-1"), NOTE)
+        self.assertRegex(self.summary(f"{DESCRIBE} --region eu-west-1", region="us-east-1", status=1), NOTE)
         self.assertEqual("", self.summary(f"{DESCRIBE} --region us-east-1"))
         self.assertEqual("", self.summary("cloudhsm-cli user list"))
 
     def test_requests_to_the_endpoint_count(self):
         unavailable.need_package("curl")
-        self.assertRegex(self.summary(LIST_KEYS, region="us-east-1"), NOTE)
+        self.assertRegex(self.summary(LIST_KEYS, region="us-east-1", status=1), NOTE)
 
     def test_scan_is_quiet(self):
         self.assertEqual("", self.summary(f"{DESCRIBE}; {DESCRIBE} --region us-east-1; {DESCRIBE} --region sa-east-1"))
@@ -60,7 +66,7 @@ class RegionsTest(LabTest):
 
     def test_requests_that_look_for_nothing_are_ignored(self):
         self.assertEqual("", self.summary(f"{RANDOM}; localhsm cloudhsm list-available-zones"))
-        self.assertRegex(self.summary(f"{RANDOM}; {RANDOM} --region us-east-1; {DESCRIBE}"), NOTE)
+        self.assertRegex(self.summary(f"{RANDOM}; {RANDOM} --region us-east-1; {DESCRIBE}", status=1), NOTE)
         self.assertRegex(self.summary(f"{RANDOM} --custom-key-store-id cks-1234567890abcdef0", status=254), NOTE)
 
     def test_rejected_creation_does_not_blame_the_region(self):
@@ -72,7 +78,7 @@ class RegionsTest(LabTest):
     def test_advice_moves_the_temporary_cluster_to_the_region_of_the_script(self):
         run = f"localhsm run --network --crypto-user ci:{PASSWORD} -- {DESCRIBE} --region sa-east-1"
         advice = r"set AWS_REGION to (\S+) before you start 'localhsm run'"
-        region = re.search(advice, self.estate.shell(run).stderr)[1]
+        region = re.search(advice, self.estate.shell(run, check=False).stderr)[1]
         done = self.estate.shell(run, env={"AWS_REGION": region})
         self.assertEqual((1, ""), (len(done.answer["Clusters"]), done.stderr))
 
@@ -80,7 +86,7 @@ class RegionsTest(LabTest):
         arn = self.estate.lab_command("cloudhsm", "create-hapg", "--label", "group",
                                       "--region", "eu-west-1").answer["HapgArn"]
         self.assertEqual("", self.summary(f"localhsm cloudhsm delete-hapg --hapg-arn {arn}; {DESCRIBE}"))
-        self.assertRegex(self.summary(DESCRIBE), NOTE)
+        self.assertRegex(self.summary(DESCRIBE, status=1), NOTE)
 
     def test_drill_fails_only_in_the_wrong_region(self):
         result = self.start("drill", DESCRIBE, status=1).data

@@ -65,7 +65,7 @@ class ScriptsTest(LabTest):
                 done = self.estate.run("localhsm", "run", "--network", "--fail-on", threshold, "--", "sh", "-c", script)
                 self.assertEqual((status, True), (done.status, "localhsm run: " in done.stderr), done)
 
-    def test_a_piped_session_fails_only_if_it_is_the_command(self):
+    def test_a_retry_excuses_nothing_if_the_session_is_the_command(self):
         delete = "key delete --filter attr.label=a"
         lines = "\n".join([LOGIN_ALICE, delete, f"{GENERATE} a", delete])
         for words, status in ((["--", "cloudhsm-cli", "interactive"], 1),
@@ -185,7 +185,7 @@ class ScriptsTest(LabTest):
         self.assertEqual("", self.summary(
             "cloudhsm-cli key delete --filter attr.label=missing\nlocalhsm kms describe-key --key-id alias/missing\n"
             "cloudhsm-cli quorum token-sign generate --service registration --token token.json\n" +
-            session(WRONG_LOGIN, LOGIN_ALICE, "logout", f"{GENERATE} a", "logout"), status=0))
+            "replies=$(" + session(WRONG_LOGIN, LOGIN_ALICE, "logout", f"{GENERATE} a", "logout") + ")", status=0))
 
     def test_a_success_reports_commands_that_are_invalid_on_any_cluster(self):
         said = self.mistakes(f"cloudhsm-cli key lsit\n{AS_ADMIN} cloudhsm-cli user create --username a-b --role admin "
@@ -195,7 +195,7 @@ class ScriptsTest(LabTest):
             self.assertRegex(said, pattern)
 
     def test_a_success_reports_a_command_that_lacked_its_login(self):
-        self.assertRegex(self.mistakes(session(WRONG_LOGIN, f"{GENERATE} a")),
+        self.assertRegex(self.mistakes("replies=$(" + session(WRONG_LOGIN, f"{GENERATE} a") + ")"),
                          r"Error 1 of 1: 'key generate-symmetric aes' failed .*\n"
                          r"  Cause: .*login had failed: Incorrect .*\n  Fix: .*Check the password")
 
@@ -306,6 +306,18 @@ class ScriptsTest(LabTest):
                                f"cloudhsm-cli key delete --filter attr.label=missing; {NEW_KEY} a", env=ALICE)
         self.assertRegex(done.stdout + done.stderr, "no trial named")
 
+    def test_a_withheld_message_is_not_said_to_be_on_standard_error(self):
+        self.estate.write("typo.json", '{"clusters": [{"admin-pasword": "Top-secret"}]}')
+        done = self.estate.run("localhsm", "run", "--network", "--", "localhsm", "apply", "typo.json")
+        self.assertIn("admin-pasword", done.stdout)
+        self.assertRegex(done.stderr, "Cause: .*read the command's own output")
+
+    def test_the_fix_for_a_missing_mode_works(self):
+        create = "cloudhsmv2 create-cluster --hsm-type hsm2m.medium --subnet-ids subnet-0123abcd"
+        self.assertRegex(self.summary(f"localhsm {create}"),
+                         "Cause: Mode is a required.*\n  Fix: .*Debian 12.*Upgrade.*'localhsm cloudhsmv2'")
+        self.estate.lab_command(*create.split(), "--mode", "FIPS")
+
     def test_an_exception_without_a_message_is_explained(self):
         client = f"{os.path.realpath(sys.executable)} {self.estate.write('kms.py', KMS_CLIENT)}"
         lockout = {"Statement": {"Effect": "Allow", "Principal": {"AWS": "arn:aws:iam::111122223333:role/other"},
@@ -325,6 +337,19 @@ class ScriptsTest(LabTest):
         self.assertRegex(self.summary(CREATE_HSM, *TEMPORARY),
                          r"before these operations finished.\n  In progress: CreateHsm: .*\n  Hint: If the step")
         self.assertEqual("", self.summary(CREATE_HSM, "--lag", "none", *TEMPORARY))
+
+    def test_a_missing_wait_is_explained_once(self):
+        said = self.summary("""
+            cluster=$(localhsm cloudhsmv2 create-cluster --hsm-type hsm2m.medium --mode FIPS \\
+                --subnet-ids subnet-0123abcd --query Cluster.ClusterId --output text)
+            localhsm cloudhsmv2 create-hsm --cluster-id "$cluster" --availability-zone us-east-1a""", "--fresh")
+        self.assertRegex(said, "Fix: .*is still being created")
+        self.assertEqual(1, said.count("is still being"), said)
+
+    def test_only_a_pending_rotation_gets_the_hint_about_rotations(self):
+        rotate = "localhsm kms rotate-key-on-demand --key-id $(localhsm kms create-key | jq -r .KeyMetadata.KeyId)"
+        self.assertIn("get-key-rotation-status", self.summary(rotate, "--fresh"))
+        self.assertNotIn("rotation", self.summary(CREATE_HSM, *TEMPORARY))
 
     def test_a_change_that_a_joining_hsm_missed_fails_the_run(self):
         script = (CREATE_HSM + change_user("create", "carol") + change_user("create", "dave") +

@@ -1,0 +1,108 @@
+#!/usr/bin/env python3
+"""Tests which failed commands of a script's piped session make 'localhsm run' fail."""
+
+import lab
+from lab import LOGIN_ALICE, PASSWORD, LabTest
+
+LOGIN_ADMIN = f"login --username admin --role admin --password {PASSWORD}"
+CREATE = f"user create --username carol --role crypto-user --password {PASSWORD}"
+CHANGE = f"user change-password --username carol --role crypto-user --password {PASSWORD}"
+GENERATE = "key generate-symmetric aes --key-length-bytes 32 --label data"
+DELETE = "key delete --filter attr.label=data"
+SHARE = "key share --filter attr.label=data --username bob --role crypto-user"
+KMU_LOGIN = f"loginHSM -u CU -s alice -p {PASSWORD}"
+CMU = 'cloudhsm_mgmt_util "$LOCALHSM_CLIENT/etc/cloudhsm_mgmt_util.cfg"'
+UNKNOWN_USER = "'user change-password' failed .*\n  Cause: Specified user does not exist"
+
+
+def session(*lines, program="cloudhsm-cli interactive"):
+    return "printf '%s\\n' " + " ".join(f"'{line}'" for line in lines) + f" | {program}"
+
+
+FAILING = session(LOGIN_ADMIN, CHANGE)
+
+
+class SessionsTest(LabTest):
+    def setUp(self):
+        self.estate = self.lab.estate("hsm2m")
+
+    def start(self, script, *options):
+        return self.estate.run("localhsm", "run", "--network", *options, "--", "bash", "-ec", script)
+
+    def passes(self, script):
+        done = self.start(script)
+        self.assertEqual((0, False), (done.status, "localhsm run:" in done.stderr), done)
+
+    def fails(self, script, error, *options):
+        done = self.start(script, *options)
+        self.assertEqual(1, done.status, done)
+        self.assertRegex(done.stderr, "exited with status 0, but a command in a piped session failed.*"
+                                      rf"negative test, capture .*\n\nError 1 of \d: {error}")
+
+    def test_a_reply_that_is_printed_discarded_or_logged_is_not_handled(self):
+        for ending in ("", ">&2", ">/dev/null", ">log", "| tee log", "| tee log >/dev/null", "| tee a | tee b >log",
+                       "> >(tee log); wait $!"):
+            self.fails(f"{FAILING} {ending}", UNKNOWN_USER)
+        self.fails(FAILING, UNKNOWN_USER, "--guess", "SESSION_ANSWERS")
+        self.assertEqual(0, self.start(FAILING, "--fail-on", "never").status)
+
+    def test_the_output_of_run_can_go_through_tee(self):
+        self.estate.write("script", FAILING)
+        done = self.estate.shell("localhsm run --network -- bash script 2>&1 | tee log", check=False)
+        self.assertEqual(1, done.status, done)
+        self.assertRegex(done.stdout, UNKNOWN_USER)
+
+    def test_a_captured_reply_is_handled(self):
+        for script in (f"replies=$({FAILING})", f"replies=$({FAILING} | tee log)", f"{FAILING} | grep 'not exist'",
+                       f"exec 3>deleted; rm deleted; {FAILING} >&3"):
+            self.passes(script)
+
+    def test_capturing_is_not_advised_for_a_command_that_is_always_invalid(self):
+        done = self.start(session(LOGIN_ADMIN, CHANGE, "key lsit"))
+        self.assertEqual(1, done.status)
+        self.assertNotIn("capture", done.stderr)
+
+    def test_a_session_that_does_not_start_is_judged_by_its_status(self):
+        self.passes("if cloudhsm-cli interactive --cluster-id cluster-aaaaaaaaaaa; then exit 9; fi")
+
+    def test_work_that_was_already_done_is_excused(self):
+        unshare = SHARE.replace("share", "unshare")
+        self.passes(session("logout", LOGIN_ADMIN, LOGIN_ADMIN, CREATE, CREATE,
+                            "user delete --username dave --role crypto-user", "logout",
+                            LOGIN_ALICE, GENERATE, SHARE, SHARE, unshare, unshare, DELETE, DELETE))
+
+    def test_similar_errors_that_leave_work_undone_are_not_excused(self):
+        for lines, error in (((LOGIN_ADMIN, CREATE.replace("crypto-user", "admin"), CREATE), "'user create'"),
+                             ((LOGIN_ADMIN, LOGIN_ALICE), "'login'"),
+                             ((LOGIN_ALICE, SHARE), "'key share' .*\n.*matched 0 keys"),
+                             ((LOGIN_ALICE, GENERATE, GENERATE, DELETE), "'key delete' .*\n.*matched 2 keys")):
+            self.fails(session(*lines), error)
+
+    def test_only_a_later_success_on_the_same_cluster_is_a_retry(self):
+        self.estate = self.lab.estate("clones")
+        source, destination = self.estate.clusters["source"], self.estate.clusters["destination"]
+
+        def on(cluster, *lines):
+            # Both sessions have the same command line, and a configuration that has no cluster ID.
+            address = self.estate.lab_command("cloudhsmv2", "describe-clusters", "--filters",
+                                              f"clusterIds={cluster}").answer["Clusters"][0]["Hsms"][0]["EniIp"]
+            return (f'rm "$LOCALHSM_CLIENT/etc/cloudhsm-cli.cfg"; configure-cli -a {address}\n'
+                    f"{session(LOGIN_ADMIN, *lines)}\n")
+
+        self.fails(on(source, CHANGE) + on(destination, CREATE, CHANGE), UNKNOWN_USER)
+        self.passes(on(source, CHANGE) + f"configure-cli --cluster-id {source}\n" +
+                    session(LOGIN_ADMIN, CREATE, CHANGE, program=f"cloudhsm-cli interactive --cluster-id {source}"))
+
+    def test_client_sdk_3(self):
+        self.estate = self.lab.estate("sdk3")
+        login = f"loginHSM CO admin {PASSWORD}"
+        self.fails(session(KMU_LOGIN, "wrapKey -k 99 -w 98 -out wrapped -m 4", program="key_mgmt_util"), "'wrapKey'")
+        self.passes(session(KMU_LOGIN, "deleteKey -k 99", "logoutHSM", "logoutHSM", program="key_mgmt_util"))
+        self.fails(session(login, f"changePswd CU carol {PASSWORD}", "y", "I", "I", "quit", program=CMU) +
+                   " | tee log", "'changePswd'")
+        self.passes(session(login, f"createUser CU alice {PASSWORD}", "y", "I", "I",
+                            "deleteUser CU carol", "I", "I", "logoutHSM", "logoutHSM", "quit", program=CMU))
+
+
+if __name__ == "__main__":
+    lab.main()
