@@ -2,6 +2,7 @@
 #include "server/private.h"
 
 #include "base/secret.h"
+#include "base/sentence.h"
 #include "localhsm/api-model.h"
 #include "localhsm/host.h"
 #include "localhsm/server.h"
@@ -17,9 +18,7 @@
 	"serve --allow-host NAME', or connect by IP address."
 #define OTHER_USER                                                                                 \
 	"This endpoint answers only root, the estate's owner, and the members of the estate's "    \
-	"group in "                                                                                \
-	"the user database. To admit other users, start 'localhsm serve' with --secret-file or "   \
-	"--no-auth."
+	"group in the user database. %s."
 
 /*
  * Maps each signature failure to AWS's error code and HTTP status, for both the JSON and XML
@@ -141,13 +140,16 @@ static bool check_host_and_signature(const struct host *host, const struct serve
 	       (!access->secret || check_signature(host, access->secret, request, answer));
 }
 
-static bool check_user(
-    const struct host *host, const struct request *request, struct answer *answer)
+static bool check_user(const struct host *host, const struct server_access *access,
+    const struct request *request, struct answer *answer)
 {
-	if (peer_may_use_estate(request->client, host->home.estate))
+	char reason[ERROR_TEXT_MAX];
+
+	if (peer_may_use_estate(request->client, host->home.estate, access->original))
 		return true;
-	if (!other_service_refuse(request, MHD_HTTP_FORBIDDEN, "AccessDenied", OTHER_USER, answer))
-		deny(answer, OTHER_USER);
+	sentence_print(reason, sizeof(reason), OTHER_USER, access->admission_advice);
+	if (!other_service_refuse(request, MHD_HTTP_FORBIDDEN, "AccessDenied", reason, answer))
+		deny(answer, reason);
 	return false;
 }
 
@@ -155,7 +157,7 @@ bool access_signed(const struct host *host, const struct server_access *access,
     const struct request *request, struct answer *answer)
 {
 	return check_host_and_signature(host, access, request, answer) &&
-	       (!access->checks_users || check_user(host, request, answer));
+	       (!access->checks_users || check_user(host, access, request, answer));
 }
 
 /*

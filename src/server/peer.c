@@ -108,7 +108,7 @@ static bool is_member(uid_t user, gid_t group)
 	return is_found;
 }
 
-bool peer_may_use_estate(struct peer *peer, const char *estate)
+bool peer_may_use_estate(struct peer *peer, const char *estate, const struct stat *original)
 {
 	union socket_address server = {.v6 = {0}}, client = server;
 	struct stat status;
@@ -120,7 +120,9 @@ bool peer_may_use_estate(struct peer *peer, const char *estate)
 		return false;
 	if (peer->user == 0 || peer->user == geteuid())
 		return true;
-	if (stat(estate, &status) != 0)
+	if (original)
+		status = *original;
+	else if (stat(estate, &status) != 0)
 		return false;
 	if (peer->user == status.st_uid)
 		return true;
@@ -160,8 +162,6 @@ int peer_check_kernel(int listener, struct error *err)
 		return 0;
 	return error_raisef(err, ERR_SERVE,
 	    "The server can't keep other users out, because the kernel doesn't identify the user "
-	    "of a "
-	    "connection (%s). To require signed requests, specify --secret-file. To accept "
-	    "requests from every user of this machine, specify --no-auth",
+	    "of a connection (%s)",
 	    failure != 0 ? strerror(failure) : "It reported the wrong user");
 }

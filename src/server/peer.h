@@ -10,6 +10,7 @@
 #include <sys/types.h>
 
 struct error;
+struct stat;
 
 /* Initialize only 'socket'. The other fields save repeated lookups for the same connection. */
 struct peer {
@@ -22,8 +23,9 @@ struct peer {
 /*
  * Returns true if the client is root, the server's own user, the owner of the estate in the
  * directory 'estate', or a member of that estate's group. An unidentified client is none of them.
+ * If 'original' isn't NULL, its owner and group replace those of the directory.
  */
-bool peer_may_use_estate(struct peer *peer, const char *estate);
+bool peer_may_use_estate(struct peer *peer, const char *estate, const struct stat *original);
 /* Connects to a listening socket, and fails with ERR_SERVE if the kernel can't name the client. */
 MUST_CHECK int peer_check_kernel(int listener, struct error *err);
 

@@ -375,8 +375,11 @@ int server_start(struct host *host, struct server_addresses *addresses,
 	result->estate_directory =
 	    host->home.estate ? open(host->home.estate, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
 	rc = connections_open(addresses, &result->connections, err);
-	if (rc == 0 && access->checks_users)
+	if (rc == 0 && access->checks_users) {
 		rc = connections_check_peers(result->connections, err);
+		if (rc != 0)
+			error_append(err, ". %s", access->admission_advice);
+	}
 	if (rc == 0) {
 		announce_ports(result, addresses);
 		pthread_mutex_lock(&result->lock);
