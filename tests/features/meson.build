@@ -89,6 +89,7 @@ feature_tests = {
   'run/isolation': [],
   'run/regions': [],
   'run/scripts': [],
+  'run/sessions': [],
   'secrets/exposure': [],
   'shell/escaping': ['thorough'],
   'shell/file_encodings': ['thorough'],
