@@ -209,7 +209,7 @@ class MutationTest(signing.SharedLab):
             (shims / "steps").unlink(missing_ok=True)
             # The timeout command puts the script in its own process group, which mishap.py can then kill.
             line = f'PATH={shims}:$PATH timeout 600 {"python" if script.endswith(".py") else "bash"} {script}; exit'
-            status = estate.run("localhsm", "run", *guess, "--", "sh", "-c", line,
+            status = estate.run("localhsm", "run", "--fail-on", "never", *guess, "--", "sh", "-c", line,
                                 env={**env, "MISHAP": mishap}, timeout=600).status
             if waits:
                 estate.lab_command("clock", "advance", "--by", "1h")
