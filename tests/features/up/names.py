@@ -146,7 +146,7 @@ class NamesTest(LabTest):
         green = self.clone()
         self.make_key("late")
         for command in "compare", "plan":
-            text = self.localhsm(command, "blue", "green", "--output", "text").stdout
+            text = self.estate.lab_verdict(command, "blue", "green", "--output", "text").stdout
             self.assertRegex(text, rf"{self.blue}\s+\(blue[,)]")
             self.assertRegex(text, rf"{green}\s+\(green[,)]")
             self.assertNotRegex(text, r"--\S+ cluster-\w+\s+\(")
