@@ -73,6 +73,7 @@ PLANNED_GAP = r"\AWarning: .* the inventory is missing data\..*\nWarning: key 0x
 NEEDS_DATABASE = re.compile(r"(share|join|leave) ")
 WARNINGS = {"twin": ONE_GAP, "serve": r"\AWarning: The AWS SDKs for Java 1.*\n\Z",
             "set access": r"\A(Warning: The mode of a parent directory .*\n  (sudo )?chmod .*\n)?\Z",
+            "compare": r"\A(Warning: The clusters have .*\n)?\Z",
             "env": r"\AWarning: No variable is set for .*\n  localhsm .*\n\Z",
             "audit-log": r"\A(Warning: No event matches\. If the key .*\n  localhsm .*\n)?\Z"}
 
@@ -209,7 +210,8 @@ class ExampleTest(LabTest):
                         text = text.replace("localhsm run ", "localhsm run --network ")
                         result = estate.shell(text, check=False,
                                               env={"LOCALHSM_ADMIN_PASSWORD": lab.PASSWORD})
-                        self.assertEqual(result.status, 0, str(result))
+                        differs = command.path == "compare" and not result.data["equal"]
+                        self.assertEqual(result.status, int(differs), str(result))
                         warnings = PLANNED_GAP if is_listed else WARNINGS.get(command.path, SEVERAL)
                         self.assertRegex(result.stderr, warnings)
 
