@@ -10,13 +10,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define NUMBER_SIZE 40
+
 /*
  * Writes a double with the lowest precision, from 15 to 17 digits, that parses back to the same
  * value.
  */
 static void write_double(struct json_writer *writer, const char *name, double value)
 {
-	char text[40];
+	char text[NUMBER_SIZE];
 
 	if (!isfinite(value)) {
 		json_write_raw(writer, name, "null");
@@ -31,6 +33,43 @@ static void write_double(struct json_writer *writer, const char *name, double va
 	if (fabs(value) < 9007199254740992.0 && !islessgreater((double)(int64_t)value, value))
 		(void)snprintf(text, sizeof(text), "%.0f", value);
 	json_write_raw(writer, name, text);
+}
+
+/* Python uses the fewest digits that read back as 'value', and always a point or an exponent. */
+static void format_as_python(double value, char text[NUMBER_SIZE])
+{
+	int decimals = -1, exponent;
+
+	do
+		(void)snprintf(text, NUMBER_SIZE, "%.*e", ++decimals, value);
+	while (decimals < 16 && islessgreater(strtod(text, NULL), value));
+	exponent = (int)strtol(text + strcspn(text, "e") + 1, NULL, 10);
+	if (exponent >= -4 && exponent < 16)
+		(void)snprintf(text, NUMBER_SIZE, "%.*f",
+		    decimals > exponent ? decimals - exponent : 1, value);
+}
+
+/* The recursion depth is limited by the depth of the tree. */
+/* NOLINTNEXTLINE(misc-no-recursion) */
+bool json_respell_floats(struct json *json)
+{
+	cJSON *node = (cJSON *)json;
+	char *text;
+
+	for (cJSON *child = node->child; child; child = child->next) {
+		if (!json_respell_floats((struct json *)child))
+			return false;
+	}
+	if (!cJSON_IsRaw(node) || !strpbrk(node->valuestring, ".eE") ||
+	    !isfinite(node->valuedouble))
+		return true;
+	text = cJSON_malloc(NUMBER_SIZE);
+	if (!text)
+		return false;
+	format_as_python(node->valuedouble, text);
+	cJSON_free(node->valuestring);
+	node->valuestring = text;
+	return true;
 }
 
 static void write_number(struct json_writer *writer, const char *name, const cJSON *node)

@@ -200,14 +200,18 @@ struct json *json_run_to_string(struct json_call *call)
 struct json *json_run_to_number(struct json_call *call)
 {
 	const char *text = json_string(call->arguments[0].value);
-	struct json *read, *number = NULL;
+	struct json *read;
 	char why[128];
 
 	if (json_type_of_value(call->arguments[0].value) == JSON_NUMBER)
 		return take(&call->arguments[0]);
 	read = text ? json_parse(text, strlen(text), why, sizeof(why)) : NULL;
-	if (json_type_of_value(read) == JSON_NUMBER)
-		number = json_evaluation_made(call->evaluation, json_new_number(json_number(read)));
+	if (json_type_of_value(read) != JSON_NUMBER) {
+		json_free(read);
+		return NULL;
+	}
+	if (json_respell_floats(read))
+		return read;
 	json_free(read);
-	return number;
+	return json_evaluation_no_memory(call->evaluation);
 }

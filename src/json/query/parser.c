@@ -116,7 +116,8 @@ static bool read_literal(struct json_parser *parser, char quote)
 	parser->literal = json_parse(text, strlen(text), why, sizeof(why));
 	if (!parser->literal)
 		parser->literal = read_json_string(parser, text + strspn(text, " \t\n"));
-	return parser->literal != NULL;
+	return parser->literal && (json_respell_floats(parser->literal) ||
+				      json_parser_refuse(parser, parser->place, "out of memory"));
 }
 
 static void read_word(struct json_parser *parser)
