@@ -211,8 +211,8 @@ int main(void)
 	    "still unwrap 3DES keys, that hsm2m.medium rejects 3DES keys in FIPS mode, and that "
 	    "hsm2m.medium can store DSA keys. The minimum size of a generic secret on hsm2m.medium "
 	    "in FIPS mode is also uncertain: AWS is known to reject 1 byte and to accept 16 bytes. "
-	    "Strict mode therefore rejects sizes below 16 bytes. All other entries come from AWS's "
-	    "documentation.",
+	    "localhsm therefore refuses to generate 1 byte, and strict mode also rejects 2 to 15 "
+	    "bytes. All other entries come from AWS's documentation.",
 	    &page);
 	for (enum policy_group group = 0; group < POLICY_GROUPS; group++)
 		print_group(group, &page);

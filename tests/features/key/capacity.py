@@ -14,7 +14,7 @@ from openssl import OpenSsl
 
 FULL = {"error_code": 1, "data": "HSM limit reached"}
 AES = ("key", "generate-symmetric", "aes", "--label", "aes", "--key-length-bytes", "16")
-SECRET = ("key", "generate-symmetric", "generic-secret", "--label", "s", "--key-length-bytes", "1")
+SECRET = ("key", "generate-symmetric", "generic-secret", "--label", "s", "--key-length-bytes", "20")
 PAIR = ("key", "generate-asymmetric-pair", "ec", "--public-label", "pair", "--private-label", "pair",
         "--curve", "secp256r1")
 IMPORT = ("key", "import", "pem", "--path", "public.pem", "--label", "imported", "--key-type-class",
