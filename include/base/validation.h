@@ -18,8 +18,8 @@ struct validated {
 	const char *place; /* field path, such as "tagList.member.key" */
 	const char *shown; /* The value to show in the error message, or NULL to show no value. */
 	/*
-	 * True if the value is an element of a list. The error message then uses AWS's format for
-	 * an invalid list.
+	 * True if the value is an element of a list. AWS then reports the violation as the list's,
+	 * so 'place' and 'shown' must describe the whole list.
 	 */
 	bool is_element;
 };
@@ -28,6 +28,7 @@ struct validated {
 struct validation {
 	struct bytes text;
 	unsigned count;
+	const char *hint; /* Advice for the error, or NULL. */
 };
 
 /*
@@ -42,9 +43,15 @@ int pattern_match(const char *regex, const char *text);
  */
 void validate_pattern(struct validation *validation, const struct validated *subject,
     const char *text, const char *pattern, const char *regex);
-/* Adds a violation unless 'text' is in the NULL-terminated array 'words'. */
+/* Reports that a value doesn't match 'pattern', an expression from AWS's API model. */
+void validation_add_mismatch(
+    struct validation *validation, const struct validated *subject, const char *pattern);
+/*
+ * Adds a violation unless 'text' is in the NULL-terminated array 'words'. The message lists
+ * 'listing' as the valid values, or 'words' if 'listing' is NULL.
+ */
 void validate_word(struct validation *validation, const struct validated *subject, const char *text,
-    const char *const *words);
+    const char *const *words, const char *listing);
 /* Adds a violation if 'length' is out of range. A 'max' of 0 means that there is no upper limit. */
 void validate_length(struct validation *validation, const struct validated *subject,
     uint64_t length, uint64_t min, uint64_t max);

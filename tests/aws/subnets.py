@@ -79,7 +79,7 @@ class SubnetTest(EndpointTest):
     def test_invalid_subnets_are_rejected(self):
         self.serve(AWS_ENDPOINT_URL="http://127.0.0.1:1", AWS_ENDPOINT_URL_EC2=self.ec2 + "/")
         for subnets, text in [([subnet("us-east-1d"), subnet("us-east-1d")], "both in us-east-1d"),
-                              ([subnet("us-east-1a"), subnet("us-east-1b", "vpc-00000002")], "different VPCs"),
+                              ([subnet("us-east-1a"), subnet("us-east-1b", "vpc-00000002")], "the same VPC"),
                               (["subnet-1&Action=DeleteVpc"], "subnetIds")]:
             self.refused("CloudHsmInvalidRequestException", text, self.create, subnets=subnets)
         self.assertEqual(4, len(Ec2.asked))

@@ -24,7 +24,6 @@ extern const struct api_shape shape_text;
 extern const struct api_shape shape_nonempty_text;
 extern const struct api_shape shape_flag;
 extern const struct api_shape shape_max_results;
-extern const struct api_shape shape_texts; /* A non-empty list of strings. */
 /* A non-empty list of objects with Key and Value fields. */
 extern const struct api_shape shape_tags;
 extern const struct api_shape shape_filters;   /* A map from filter names to lists of strings. */

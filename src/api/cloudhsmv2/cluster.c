@@ -2,6 +2,7 @@
 #include "api/cloudhsmv2/cloudhsmv2.h"
 
 #include "base/error.h"
+#include "localhsm/network.h"
 
 #include <stdlib.h>
 
@@ -18,6 +19,8 @@ static void write_cluster(
 
 /* The CreateCluster operation. */
 
+static const struct api_shape subnet_ids = {
+    .type = JSON_ARRAY, .min = 1, .max = CLUSTER_SUBNETS_MAX, .elements = &shape_text};
 static const struct api_member create_cluster_members[] = {
     {"BackupRetentionPolicy", &shape_retention, false,
 	"How long to keep the cluster's backups, from 7 to 379 days. The JSON format is {\"Type\": "
@@ -25,7 +28,7 @@ static const struct api_member create_cluster_members[] = {
 	.metavar = "Type=DAYS,Value=N", .default_text = "Type=DAYS,Value=90"},
     {"HsmType", &shape_text, true, "The HSM type, which must be hsm2m.medium for a new cluster"},
     {"SourceBackupId", &shape_text, false, "The ID or ARN of a backup to create the cluster from"},
-    {"SubnetIds", &shape_texts, true,
+    {"SubnetIds", &subnet_ids, true,
 	"The subnets for the cluster's HSMs, as separate arguments or a JSON array. Specify at "
 	"most one subnet in each Availability Zone",
 	.metavar = "SUBNET_ID"},

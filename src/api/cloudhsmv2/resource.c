@@ -18,9 +18,11 @@ static const struct api_member tag_resource_members[] = {
     {"ResourceId", &shape_text, true, id_help},
     TAG_LIST_MEMBER(true, "Tags to add"),
 };
+static const struct api_shape tag_keys = {
+    .type = JSON_ARRAY, .min = 1, .max = RESOURCE_TAGS_MAX, .elements = &shape_text};
 static const struct api_member untag_resource_members[] = {
     {"ResourceId", &shape_text, true, id_help},
-    {"TagKeyList", &shape_texts, true,
+    {"TagKeyList", &tag_keys, true,
 	"The keys of the tags to remove, as separate arguments or a JSON array", .metavar = "KEY"},
 };
 
@@ -102,18 +104,26 @@ static int untag_resource(struct estate *estate, const struct json *input,
 }
 
 /*
- * Request fields for the resource policy operations. AWS's API model marks these fields as
- * optional. localhsm requires them, because the operations can't work without them.
+ * The resource policy operations. AWS's API model marks their fields as optional, but the service
+ * requires them.
  */
 
+static int require(const struct json *input, const char *member, struct error *err)
+{
+	return input_value(input, member) ? 0
+					  : error_raise_known(err, ERR_API_INVALID_REQUEST,
+						"%s must not be null.", member);
+}
+
 static const char arn_help[] =
-    "The ARN of the backup, as shown in the BackupArn field of describe-backups";
-static const struct api_member policy_members[] = {{"ResourceArn", &shape_text, true, arn_help}};
+    "The ARN of the backup, as shown in the BackupArn field of describe-backups. The service "
+    "requires this option";
+static const struct api_member policy_members[] = {{"ResourceArn", &shape_text, false, arn_help}};
 static const struct api_member put_policy_members[] = {
-    {"ResourceArn", &shape_text, true, arn_help},
-    {"Policy", &shape_nonempty_text, true,
+    {"ResourceArn", &shape_text, false, arn_help},
+    {"Policy", &shape_nonempty_text, false,
 	"The policy as a JSON document of up to 20,000 characters, or file://PATH to read it from "
-	"a file"},
+	"a file. The service requires this option"},
 };
 
 static const struct reply_node arn_and_policy[] = {
@@ -149,8 +159,12 @@ static int put_resource_policy(
     struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
 {
 	const char *arn = input_text(input, "ResourceArn"), *policy = input_text(input, "Policy");
-	int rc = estate_put_resource_policy(estate, arn, policy, err);
+	int rc = require(input, "ResourceArn", err);
 
+	if (rc == 0)
+		rc = require(input, "Policy", err);
+	if (rc == 0)
+		rc = estate_put_resource_policy(estate, arn, policy, err);
 	if (rc != 0)
 		return rc;
 	json_write_text(answer, "ResourceArn", arn);
@@ -171,8 +185,11 @@ static int get_resource_policy(
     struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
 {
 	char *policy = NULL;
-	int rc = estate_get_resource_policy(estate, input_text(input, "ResourceArn"), &policy, err);
+	int rc = require(input, "ResourceArn", err);
 
+	if (rc == 0)
+		rc = estate_get_resource_policy(
+		    estate, input_text(input, "ResourceArn"), &policy, err);
 	if (rc != 0)
 		return rc;
 	json_write_text(answer, "Policy", policy ? policy : "{}");
@@ -195,8 +212,10 @@ static int delete_resource_policy(
 {
 	const char *arn = input_text(input, "ResourceArn");
 	char *policy = NULL;
-	int rc = estate_delete_resource_policy(estate, arn, &policy, err);
+	int rc = require(input, "ResourceArn", err);
 
+	if (rc == 0)
+		rc = estate_delete_resource_policy(estate, arn, &policy, err);
 	if (rc != 0)
 		return rc;
 	json_write_text(answer, "ResourceArn", arn);

@@ -16,7 +16,6 @@ const struct api_shape shape_flag = {.type = JSON_BOOL};
 const struct api_shape shape_max_results = {.type = JSON_NUMBER, .min = 1};
 const struct api_shape shape_mode = {.type = JSON_STRING, .sample = "FIPS"};
 const struct api_shape shape_network_type = {.type = JSON_STRING, .sample = "IPV4"};
-const struct api_shape shape_texts = {.type = JSON_ARRAY, .min = 1, .elements = &shape_text};
 
 static const struct api_member retention_members[] = {
     {"Type", &(const struct api_shape){.type = JSON_STRING, .sample = "DAYS"}, false},

@@ -227,9 +227,10 @@ static int check_vpc(struct subnet_request *subnet_request, const char *id, stru
 		subnet_request->first_declared = subnet;
 	if (!first || !subnet || strcmp(first->vpc_id, subnet->vpc_id) == 0)
 		return 0;
-	return error_raisef(err, ERR_API_INVALID_REQUEST,
-	    "The subnets '%s' and '%s' are in different VPCs. All subnets must be in the same VPC.",
-	    first->subnet_id, id);
+	error_raise_known(err, ERR_API_INVALID_REQUEST, "%s",
+	    "All the subnets provided must be in the same VPC.");
+	error_advise(err, "The subnets '%s' and '%s' are in different VPCs.", first->subnet_id, id);
+	return ERR_API_INVALID_REQUEST;
 }
 
 /*

@@ -166,7 +166,7 @@ class DeclaredTest(Subnets):
 
     def test_a_cluster_has_one_vpc(self):
         self.actions(network(OTHER_VPC, {NEW[3]: "us-east-1a"}))
-        self.assertInvalid(self.create(NEW[0], NEW[3]), "are in different VPCs")
+        self.assertInvalid(self.create(NEW[0], NEW[3]), "must be in the same VPC")
         self.assertInvalid(self.create(NEW[1], NEW[2]), "are both in us-east-1b")
         vpc, group, zones = self.place_of(self.estate.up("second")["cluster-id"])
         self.assertEqual((vpc, zones), (OTHER_VPC, {"us-east-1a": NEW[3]}))

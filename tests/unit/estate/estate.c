@@ -135,7 +135,7 @@ START_TEST(members_of_the_request_are_checked)
 	request.retention_value = NULL;
 	request.tags = &reserved;
 	request.n_tags = 1;
-	refuse_creation(&request, ERR_API_TAG, "reserved");
+	refuse_creation(&request, ERR_API_INVALID_REQUEST, "invalid patterns");
 	request.tags = &marked;
 	refuse_creation(&request, ERR_API_INVALID_REQUEST, "tagList.member.key");
 }

@@ -121,7 +121,7 @@ START_TEST(bad_tags_change_nothing)
 
 	memset(key, 'k', 128);
 	key[128] = '\0';
-	refuse_tag("aws:team", "x", ERR_API_TAG, "begin with aws:");
+	refuse_tag("aws:team", "x", ERR_API_INVALID_REQUEST, "invalid patterns");
 	refuse_tag("Good", "x", ERR_API_TAG, "given twice");
 	refuse_tag("", "x", ERR_API_INVALID_REQUEST, "tagList.member.key");
 	refuse_tag("a<b", "x", ERR_API_INVALID_REQUEST, "tagList.member.key");
