@@ -27,8 +27,12 @@ LOCKED_OUT = json.dumps({"Version": "2012-10-17", "Statement": [
 # when the test value is passed.
 KMS_PROBES = {
     **dict.fromkeys(["KeyId", "TargetKeyId", "SourceKeyId", "DestinationKeyId"], (NO_KEY, "NotFoundException")),
-    **dict.fromkeys(["XksProxyUriEndpoint", "XksProxyUriPath", "XksProxyVpcEndpointServiceName",
-                     "XksProxyVpcEndpointServiceOwner", "XksProxyConnectivity", "XksKeyId"], ("x", "not simulate")),
+    "XksKeyId": ("x", "must be EXTERNAL_KEY_STORE"),
+    "XksProxyConnectivity": ("PUBLIC_ENDPOINT", "not simulate"),
+    "XksProxyUriEndpoint": ("https://proxy.example.com", "not simulate"),
+    "XksProxyUriPath": ("/team/kms/xks/v1", "not simulate"),
+    "XksProxyVpcEndpointServiceName": ("com.amazonaws.vpce.us-east-1.vpce-svc-0a", "not simulate"),
+    "XksProxyVpcEndpointServiceOwner": ("111122223333", "not simulate"),
     **dict.fromkeys(["EncryptionAlgorithm", "SourceEncryptionAlgorithm", "DestinationEncryptionAlgorithm"],
                     ("RSAES_OAEP_SHA_1", "InvalidKeyUsage")),
     "XksProxyAuthenticationCredential": ({"AccessKeyId": "A" * 20, "RawSecretAccessKey": "a" * 43}, "not simulate"),
@@ -54,7 +58,7 @@ CLOUDHSM_PROBES = {
     "MaxResults": (1, "NextToken"),
     "NextToken": ("x", "Exception"),
     "ResourceArn": (f"arn:aws:cloudhsm:{REGION}:111122223333:backup/{NO_BACKUP}", "Exception"),
-    "TagList": ([{"Key": "AWS:a", "Value": ""}], "reserved"),
+    "TagList": ([{"Key": "AWS:a", "Value": ""}], "invalid patterns"),
 }
 
 
@@ -155,7 +159,7 @@ class KmsTest(ParametersCase):
                        AliasName=("a", "ValidationException"))
         missing = "alias/missing", "NotFoundException"
         self.probe("UpdateAlias", {"AliasName": "alias/a", "TargetKeyId": key["KeyId"]}, AliasName=missing)
-        self.probe("ListAliases", key)
+        self.probe("ListAliases", key, Marker=("x", '"Aliases": []'))
         self.probe("DeleteAlias", {"AliasName": "alias/a"}, AliasName=missing)
         self.probe("TagResource", {**key, "Tags": [{"TagKey": name, "TagValue": ""} for name in "ab"]})
         self.probe("ListResourceTags", key)

@@ -45,11 +45,12 @@ class KeyTest(EndpointTest):
         self.refused("ValidationException", "You cannot specify KeySpec and CustomerMasterKeySpec in the same request. "
                      "CustomerMasterKeySpec is deprecated.", create, CustomerMasterKeySpec="RSA_2048", **EC)
         self.refused("ValidationException", "1 validation error detected: Value 'X' at 'keySpec' failed to satisfy "
-                     "constraint: Member must satisfy enum value set: [SYMMETRIC_DEFAULT, ", create, KeySpec="X")
+                     "constraint: Member must satisfy enum value set: [RSA_2048, ", create, KeySpec="X")
         self.refused("ValidationException", "2 validation errors detected: Value 'X' at 'keyUsage'", create,
                      KeySpec="X", KeyUsage="X")
-        self.refused("ValidationException", "need each other", create, Origin="AWS_CLOUDHSM")
-        self.refused("UnsupportedOperationException", "not simulate", create, KeySpec="SM2", KeyUsage="SIGN_VERIFY")
+        self.refused("ValidationException", "Please specify Custom Key Store ID", create, Origin="AWS_CLOUDHSM")
+        self.refused("UnsupportedOperationException", "not simulate", self.client("kms", "cn-north-1").create_key,
+                     KeySpec="SM2", KeyUsage="SIGN_VERIFY")
 
     def test_lookup_by_id_arn_or_alias(self):
         key, arn = self.make(**EC)

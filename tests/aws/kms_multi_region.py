@@ -116,12 +116,17 @@ class ReplicaTest(RegionsTest):
     def test_invalid_replication_requests_are_rejected(self):
         key = self.replicated(WEST)
         replicate, move = self.kms.replicate_key, self.kms.update_primary_region
-        for region in (WEST, HOME):
-            with self.assertRaisesRegex(self.kms.exceptions.AlreadyExistsException,
-                                        "operation: You can create only one replica of each primary key"):
-                replicate(KeyId=key, ReplicaRegion=region)
+        self.refused("AlreadyExistsException", "You can create only one replica of each primary key", replicate,
+                     KeyId=key, ReplicaRegion=WEST)
+        self.refused("ValidationException", f"{HOME} cannot have a replica because it contains the primary.",
+                     replicate, KeyId=key, ReplicaRegion=HOME)
+        missing = "mrk-" + "0" * 32
         for region in ("us-gov-west-1", "no-where-1"):
-            self.refused(UNSUPPORTED, "partition", replicate, KeyId=key, ReplicaRegion=region)
+            for name in key, missing:
+                self.refused("ValidationException", f"Region {region} is not a valid Region or", replicate,
+                             KeyId=name, ReplicaRegion=region)
+            self.refused("ValidationException", "does not have a replica key", move, KeyId=key, PrimaryRegion=region)
+            self.refused("NotFoundException", "does not exist", move, KeyId=missing, PrimaryRegion=region)
         self.refused("ValidationException", "at 'replicaRegion'", replicate, KeyId=key, ReplicaRegion="Tokyo")
         self.refused("MalformedPolicyDocumentException", "", replicate, KeyId=key, ReplicaRegion=TOKYO, Policy="no")
         self.refused("TagException", "reserved", replicate, KeyId=key, ReplicaRegion=TOKYO,
@@ -138,14 +143,16 @@ class ReplicaTest(RegionsTest):
         self.refused("DisabledException", arn(key, WEST), move, KeyId=key, PrimaryRegion=WEST)
         self.kms.disable_key(KeyId=key)
         self.refused("DisabledException", arn(key, HOME), replicate, KeyId=key, ReplicaRegion=TOKYO)
-        self.refused(UNSUPPORTED, "multi-Region", self.kms.create_key, MultiRegion=True, Origin="AWS_CLOUDHSM",
+        self.refused("ValidationException", "Multi-Region keys are not supported in custom key stores.",
+                     self.kms.create_key, MultiRegion=True, Origin="AWS_CLOUDHSM",
                      CustomKeyStoreId="cks-0123456789abcdef0")
 
     def test_rotation_follows_the_primary(self):
         key = self.replicated(WEST)
         old = self.west.encrypt(KeyId=key, Plaintext=b"old")["CiphertextBlob"]
         for operation in ("EnableKeyRotation", "DisableKeyRotation", "RotateKeyOnDemand"):
-            self.refused(UNSUPPORTED, "primary key", self.call, operation=operation, region=WEST, KeyId=key)
+            self.refused(UNSUPPORTED, f"{arn(key, WEST)} is a multi-region replica key which is not valid for "
+                         f"{operation}.", self.call, operation=operation, region=WEST, KeyId=key)
         self.call("EnableKeyRotation", KeyId=key, RotationPeriodInDays=90)
         self.call("RotateKeyOnDemand", KeyId=key)
         self.kms.update_primary_region(KeyId=key, PrimaryRegion=WEST)
@@ -207,6 +214,9 @@ class ReplicaTest(RegionsTest):
 
 
 class TransitionTest(RegionsTest):
+    def types(self, key):
+        return [self.describe(key, region)["MultiRegionConfiguration"]["MultiRegionKeyType"] for region in (HOME, WEST)]
+
     def test_creating_and_updating_states_with_realistic_lag(self):
         self.estate.lab_command("set", "lag", "realistic")
         key = self.replicated(WEST)
@@ -217,13 +227,13 @@ class TransitionTest(RegionsTest):
         self.pass_time("10s")
         self.kms.update_primary_region(KeyId=key, PrimaryRegion=WEST)
         self.assertEqual(["Updating", "Updating"], self.states(key, HOME, WEST))
+        self.assertEqual(["REPLICA", "REPLICA"], self.types(key))
         self.all_refused("is updating.", key, WEST, {
             "EnableKey": {}, "DisableKey": {}, "ScheduleKeyDeletion": {}, "ReplicateKey": {"ReplicaRegion": TOKYO}})
         self.assert_interoperable(key, self.kms, self.west)
         self.pass_time("10s")
         self.assertEqual(["Enabled", "Enabled"], self.states(key, HOME, WEST))
-        self.assertEqual(["REPLICA", "PRIMARY"], [
-            self.describe(key, region)["MultiRegionConfiguration"]["MultiRegionKeyType"] for region in (HOME, WEST)])
+        self.assertEqual(["REPLICA", "PRIMARY"], self.types(key))
 
     def test_on_demand_rotation_takes_time_and_survives_a_change_of_primary(self):
         def materials():

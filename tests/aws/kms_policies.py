@@ -55,7 +55,7 @@ LOCKING_EVERYONE = [
     policy(allow(Action=["kms:Get*", "kms:Decrypt"])),
     policy(allow(Action=None, NotAction="kms:Put*")),
     policy(allow(Action=None)),
-    policy(allow(Resource=None)),
+    policy(allow(Resource=None), allow(Action="kms:Decrypt")),
     policy(allow(), deny()),
     policy(deny(Principal={"AWS": ["*"]}, Action=None, NotAction="kms:Decrypt", Condition={}), allow()),
 ]
@@ -79,6 +79,7 @@ MALFORMED = [
     (policy(allow(Effect=None)), "no Effect"),
     (policy(allow(Effect="allow")), "an invalid Effect"),
     (policy(allow(Actions="kms:*")), "the unknown element Actions"),
+    (policy(allow(Resource=None)), "Missing required field Resource"),
     (policy(allow(Action=[1])), "an invalid Action"),
     (policy(allow(NotAction="kms:Decrypt")), "its negation"),
     (policy(allow(Condition={"StringIs": {"aws:username": "admin"}})), "an invalid Condition"),
@@ -144,10 +145,33 @@ class PolicyTest(EndpointTest):
             call(Policy=last)
             self.refused("ValidationException", "'policy'", call, Policy=beyond)
 
-    def test_policy_size_quota(self):
+    def test_the_quota_ignores_whitespace_and_counts_a_root_arn_as_an_account_id(self):
+        def document(length, root=IAM + "root"):
+            return {"Id": "\u00e9 " + "x" * length, **policy(allow(Principal={"AWS": root}))}
+
+        room = 32768 - len(json.dumps(document(0, ACCOUNT), separators=(",", ":"), ensure_ascii=False))
         for call in self.calls("off"):
-            call(Policy=json.dumps(GOOD[0]).ljust(32768))
-            self.refused("LimitExceededException", "32768", call, Policy=json.dumps(GOOD[0]).ljust(32769))
+            call(Policy=json.dumps(document(room), indent=8, ensure_ascii=False).ljust(131072))
+            self.refused("LimitExceededException", "Keys support only policies up to 32768 characters long in this "
+                         "region. The supplied policy was 32769 characters long.", call,
+                         Policy=json.dumps(document(room + 1), indent=8, ensure_ascii=False))
+
+    def test_an_assumed_role_needs_a_session(self):
+        def naming(resource):
+            return json.dumps(policy(allow(), allow(Principal={"AWS": f"arn:aws:sts::{ACCOUNT}:{resource}"})))
+
+        for call in self.calls("off"):
+            call(Policy=naming("assumed-role/app/job"))
+            for resource in "assumed-role/app", "assumed-role/app/":
+                self.refused("InvalidArnException", "An ARN in the specified key policy is invalid.", call,
+                             Policy=naming(resource))
+
+    def test_the_order_of_principals_varies_by_default(self):
+        self.calls("off")
+        names = [IAM + "root", IAM + "role/app"]
+        key, _ = self.make(Policy=json.dumps(policy(allow(Principal={"AWS": names}))))
+        self.assertEqual([policy(allow(Principal={"AWS": order})) for order in (names[::-1], names)],
+                         [json.loads(self.call("GetKeyPolicy", KeyId=key)["Policy"]) for _ in range(2)])
 
     def test_the_default_policy_can_be_put_again(self):
         self.calls("on")

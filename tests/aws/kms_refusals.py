@@ -68,7 +68,7 @@ class ErrorsTest(EndpointTest):
                                  ({key: self.mac}, "InvalidKeyUsageException"),
                                  ({"DryRunModifiers": []}, "ValidationException"),
                                  ({"DryRun": False}, "ValidationException"),
-                                 ({"DryRun": False, "CiphertextBlob": b"x"}, "InvalidCiphertextException")]:
+                                 ({"DryRun": False, "CiphertextBlob": b"x"}, "ValidationException")]:
                 with self.subTest(operation, **change):
                     self.fails(name, operation, **{**dry, **change})
         self.fails("InvalidKeyUsageException", "ReEncrypt", **{**dry, "DestinationKeyId": self.mac})
@@ -167,7 +167,7 @@ class ErrorsTest(EndpointTest):
                                    "EncryptedKeyMaterial": b"x"}, "Validation", "ValidTo must be in the future"),
             ("CreateKey", {"KeySpec": "ML_KEM_768", "KeyUsage": "ENCAPSULATE_DECAPSULATE"}, "UnsupportedOperation",
              "does not simulate ML-KEM keys"),
-            ("CreateKey", {"KeySpec": "RSA_2048", "KeyUsage": "ENCAPSULATE_DECAPSULATE"}, "Validation", "RSA_2048."),
+            ("CreateKey", {"KeySpec": "RSA_2048", "KeyUsage": "ENCAPSULATE_DECAPSULATE"}, "Validation", "RSA_2048"),
         ]:
             with self.subTest(operation, **members):
                 self.refused(name + "Exception", text, self.call, operation=operation, **members)

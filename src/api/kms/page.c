@@ -13,8 +13,8 @@
  * items between pages.
  */
 #define MARKER_PREFIX "after:"
-/* The longest name is an alias or a tag key, which can have characters of four bytes. */
-#define MARKER_SIZE (sizeof(MARKER_PREFIX) + KMS_ALIAS_MAX + 4 * (size_t)TAG_KEY_MAX)
+/* The longest name is the base64 form of a tag key, whose characters can have four bytes. */
+#define MARKER_SIZE (sizeof(MARKER_PREFIX) + 6 * (size_t)TAG_KEY_MAX)
 
 static uint64_t read_limit(const struct json *input, uint64_t default_limit)
 {
@@ -56,18 +56,22 @@ void kms_page_end(struct json_writer *answer, int64_t last)
 	put_marker(answer, last != 0 ? marker : NULL);
 }
 
+struct kms_sorted_page kms_sorted_page_of_any(const struct json *input, uint64_t limit)
+{
+	const char *marker = input_text(input, "Marker");
+
+	if (marker && starts_with(marker, MARKER_PREFIX))
+		marker += strlen(MARKER_PREFIX);
+	return (struct kms_sorted_page){read_limit(input, limit), marker ? marker : ""};
+}
+
 int kms_sorted_page_read(
     const struct json *input, uint64_t limit, struct kms_sorted_page *page, struct error *err)
 {
 	const char *marker = input_text(input, "Marker");
 
-	*page = (struct kms_sorted_page){.limit = read_limit(input, limit), .after = ""};
-	if (!marker)
-		return 0;
-	if (!starts_with(marker, MARKER_PREFIX))
-		return refuse_marker(marker, err);
-	page->after = marker + strlen(MARKER_PREFIX);
-	return 0;
+	*page = kms_sorted_page_of_any(input, limit);
+	return !marker || starts_with(marker, MARKER_PREFIX) ? 0 : refuse_marker(marker, err);
 }
 
 void kms_sorted_page_end(struct json_writer *answer, const char *last)

@@ -35,10 +35,16 @@ struct policy_request {
 
 /*
  * Checks the syntax of a key policy. Also checks that each principal's ARN is in the same AWS
- * partition as the key. Returns ERR_KMS_POLICY if the policy is invalid.
+ * partition as the key. Returns ERR_KMS_POLICY or ERR_KMS_ARN if the policy is invalid.
  */
 MUST_CHECK int policy_check_form(
     const struct json *policy, const struct policy_request *request, struct error *err);
+
+/*
+ * Counts a policy's characters as AWS does for its quota: without the whitespace between tokens,
+ * and with the account ID in place of each principal that is an account's root ARN.
+ */
+MUST_CHECK int policy_counted_size(const struct json *policy, size_t *size, struct error *err);
 
 /*
  * Returns true if a key policy allows the caller to call PutKeyPolicy. The policy must have passed

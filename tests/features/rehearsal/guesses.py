@@ -163,9 +163,7 @@ TRIGGERS = {
     "KMS_IMPORT_MESSAGES": ("keys", "openssl rand -out f 32; "
                             "kms_import HMAC_256 GENERATE_VERIFY_MAC RSAES_OAEP_SHA_1 f",
                             "kms_import HMAC_512 GENERATE_VERIFY_MAC RSAES_OAEP_SHA_1 f"),
-    "KMS_MULTI_REGION_REFUSALS": ("keys", "kms_replicate --multi-region eu-west-1; "
-                                  "kms_replicate --no-multi-region eu-west-1",
-                                  "kms_replicate --multi-region us-gov-west-1"),
+    "KMS_MULTI_REGION_REFUSALS": ("keys", "kms_on_replica enable-key-rotation", "kms_on_replica rotate-key-on-demand"),
     "KMS_ROTATION_RESTARTS": ("keys", "key=$(localhsm kms create-key --query KeyMetadata.KeyId --output text); "
                               "localhsm kms enable-key-rotation --key-id $key",
                               "localhsm kms enable-key-rotation --key-id "
@@ -346,7 +344,7 @@ OTHER_ANSWERS = {
     "API_MESSAGE": (r"CloudHsmResourceNotFoundException.*: Declined",),
     "KMS_ED25519": ("UnsupportedOperationException",),
     "KMS_SECRETS_BY_OAEP": ("ImportToken", "cat parameters"),
-    "KMS_MULTI_REGION_REFUSALS": ("ValidationException.*not a Region of the AWS partition",),
+    "KMS_MULTI_REGION_REFUSALS": ("ValidationException.*is a multi-region replica key",),
     "KMS_ROTATION_RESTARTS": ("^the date stays", "rotation_date_after_a_day"),
     "KMS_POLICY_CONDITIONS": ("MalformedPolicyDocumentException",),
     "PKCS11_LATE_REFUSAL": ("CKR_FUNCTION_FAILED",),

@@ -113,10 +113,13 @@ kms_import() {
 	localhsm kms import-key-material --key-id "$id" --encrypted-key-material fileb://wrapped \
 		--import-token "$(jq -r .ImportToken parameters)" --expiration-model KEY_MATERIAL_DOES_NOT_EXPIRE
 }
-# kms_replicate OPTION REGION: creates a KMS key with OPTION, and replicates the key to REGION.
-kms_replicate() {
-	localhsm kms replicate-key --replica-region "$2" \
-		--key-id "$(localhsm kms create-key "$1" --query KeyMetadata.KeyId --output text)"
+# kms_on_replica COMMAND: creates a multi-Region key with a replica, and runs 'localhsm kms COMMAND' on the replica.
+kms_on_replica() {
+	local key
+	key=$(localhsm kms create-key --multi-region --query KeyMetadata.KeyId --output text)
+	localhsm kms replicate-key --replica-region eu-west-1 --key-id "$key"
+	localhsm clock advance --by 1m
+	localhsm kms "$1" --region eu-west-1 --key-id "$key"
 }
 # key_with_condition KEY VALUE: creates a KMS key whose policy allows all actions if condition KEY equals VALUE.
 key_with_condition() {

@@ -130,6 +130,30 @@ START_TEST(stored_key_with_only_a_rotation_start_is_rotated)
 }
 END_TEST
 
+/* Earlier releases accepted these two names, which the API now rejects for a new resource. */
+START_TEST(stored_names_that_are_no_longer_valid_stay_usable)
+{
+	struct json *made = call("CreateKey", "{}");
+	const char *id = text_of(json_member(made, "KeyMetadata"), "KeyId");
+	struct key_store row = {.region = "us-east-1", .id = "cks-1", .name = "caf\xc3\xa9"};
+	struct store *store = estate_store(estate);
+	struct kms_key key;
+
+	succeed(store_begin(store, STORE_FLUSH, &err));
+	succeed(kms_key_find(store, row.region, id, KMS_BY_ID, &key, &err));
+	succeed(kms_alias_create(store, "alias/AWS/old", &key, &err));
+	succeed(store_end(store, key_store_put(store, &row, &err), &err));
+	kms_key_done(&key);
+
+	json_free(call("DescribeKey", "{\"KeyId\": \"alias/AWS/old\"}"));
+	json_free(
+	    call("UpdateAlias", "{\"AliasName\": \"alias/AWS/old\", \"TargetKeyId\": \"%s\"}", id));
+	json_free(call("DeleteAlias", "{\"AliasName\": \"alias/AWS/old\"}"));
+	json_free(call("DescribeCustomKeyStores", "{\"CustomKeyStoreName\": \"%s\"}", row.name));
+	json_free(made);
+}
+END_TEST
+
 static struct json *grant(const char *key, const char *name)
 {
 	return call("CreateGrant",
@@ -332,6 +356,7 @@ int main(void)
 	tcase_add_test(cases, removing_a_key_removes_its_grant_rows);
 	tcase_add_test(cases, index_row_of_an_old_grant_is_unlisted_and_removed_with_the_grant);
 	tcase_add_test(cases, stored_key_with_only_a_rotation_start_is_rotated);
+	tcase_add_test(cases, stored_names_that_are_no_longer_valid_stay_usable);
 	tcase_add_test(cases, p521_import_with_rsa_2048_oaep_is_rejected);
 	tcase_add_test(cases, ciphertexts_decrypt_across_der_length_boundaries);
 	tcase_add_test(cases, corrupting_any_ciphertext_byte_fails_decryption);
