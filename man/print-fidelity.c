@@ -97,9 +97,8 @@ int main(void)
 	    "on'.",
 	    &page);
 	bytes_append_text(&page, ".Pp\n");
-	man_sentences(
-	    "Strict mode also changes two kinds of response. An exception for which AWS sends no "
-	    "message has an empty message, and each GetKeyPolicy call reorders the principals.",
+	man_sentences("In strict mode, an exception for which AWS sends no message also has an "
+		      "empty message.",
 	    &page);
 	print_leniencies(&page);
 	bytes_append_text(&page, ".Sh GUESSES\n");
