@@ -111,13 +111,12 @@ int apply_copy_keys(const struct target *target, struct error *err)
 		rc = copy_key(target, key->source_key, err);
 		if (rc != 0)
 			return place_blame(&key->place, NULL, err);
-		key->is_copied = true;
 		/*
 		 * If a later step fails, the error message says how many resources were already
 		 * created. Count the copied key now, so that it is included.
 		 */
-		target->job->report->created++;
-		has_copied = true;
+		target->job->report->created += !key->is_copied;
+		key->is_copied = has_copied = true;
 	}
 	/* A copy has the original key's attributes, which may differ from the declared ones. */
 	return has_copied ? apply_find_keys(target->connection, target->cluster, err) : 0;
