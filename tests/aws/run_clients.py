@@ -189,12 +189,13 @@ class ClientsTest(EndpointTest):
         settings = self.estate.lab_command("serve", "--print-env").stdout
         show = 'echo $? $AWS_ACCESS_KEY_ID $AWS_REGION; stat -c %a $AWS_DATA_PATH $AWS_DATA_PATH/endpoints.json'
         mount = 'mount -t tmpfs -o "$0" none /dev/shm; cd /; umask 0; exec "$@"'
-        for shell in filter(None, map(shutil.which, ("bash", "dash", "zsh"))):
+        # The mount can hide the tests' own PATH.
+        env = {"SETTINGS": settings, "TMPDIR": "/missing", "AWS_REGION": "us-east-1", "PATH": os.defpath}
+        for shell in filter(shutil.which, ("bash", "dash", "zsh")):
             for way in 'eval "$SETTINGS"', 'eval $(echo "$SETTINGS")':
                 for mode, expected in ("rw", "0 test us-east-1\n755\n644\n"), ("ro", "1 test us-east-1\n"):
                     done = self.estate.run(*namespaces.WITH_MOUNTS["root"], "unshare", "--mount", "sh", "-ec", mount,
-                                           mode, shell, "-c", f"{way}; {show}",
-                                           env={"SETTINGS": settings, "TMPDIR": "/missing", "AWS_REGION": "us-east-1"})
+                                           mode, shell, "-c", f"{way}; {show}", env=env)
                     self.assertEqual(expected, done.stdout, done)
                     self.assertEqual(mode == "ro", "Cannot write the endpoint table" in done.stderr, done)
 
