@@ -19,10 +19,7 @@ struct candidates {
 	struct bytes notes; /* Pairs of NUL-terminated strings: a candidate, and its note. */
 };
 
-#define CANDIDATES_INIT                                                                            \
-	{                                                                                          \
-		.prefix = ""                                                                       \
-	}
+#define CANDIDATES_INIT {.prefix = ""}
 
 /*
  * The hidden __complete command exits with this status to tell the user's shell to complete a file

@@ -41,10 +41,7 @@ struct words {
 	bool has_dollar_quotes; /* True if the line used $'...' quoting. */
 };
 
-#define WORDS_INIT                                                                                 \
-	{                                                                                          \
-		NULL, 0, NULL, SECRET_INIT                                                         \
-	}
+#define WORDS_INIT {NULL, 0, NULL, SECRET_INIT}
 
 /*
  * Splits 'line' into 'words', which must be empty. Returns ERR_USAGE for an unclosed quote, an

@@ -14,10 +14,7 @@ struct credentials {
 	struct secret password;
 };
 
-#define CREDENTIALS_INIT                                                                           \
-	{                                                                                          \
-		ROLE_NONE, NULL, SECRET_INIT                                                       \
-	}
+#define CREDENTIALS_INIT {ROLE_NONE, NULL, SECRET_INIT}
 
 /*
  * Reads a role from the environment variable 'role_variable', and "<username>:<password>" from

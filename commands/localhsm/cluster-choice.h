@@ -14,9 +14,13 @@ struct args;
 /* Defines --cluster-id, which can also be positional. 'otherwise' is its default, or NULL. */
 #define CLUSTER_CHOICE_OPTION(text, otherwise)                                                     \
 	{                                                                                          \
-		.name = "cluster-id", .positional = "CLUSTER", .type = OPTION_STRING,              \
-		.flags = OPTION_NOT_EMPTY, .complete = complete_cluster_names, .help = (text),     \
-		.default_text = (otherwise),                                                       \
+	    .name = "cluster-id",                                                                  \
+	    .positional = "CLUSTER",                                                               \
+	    .type = OPTION_STRING,                                                                 \
+	    .flags = OPTION_NOT_EMPTY,                                                             \
+	    .complete = complete_cluster_names,                                                    \
+	    .help = (text),                                                                        \
+	    .default_text = (otherwise),                                                           \
 	}
 
 /*

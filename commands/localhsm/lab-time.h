@@ -25,13 +25,13 @@ MUST_CHECK int lab_timeout_read(
     const char *option, const char *text, unsigned *seconds, struct error *err);
 
 #define SINCE_OPTION(things)                                                                       \
-	{                                                                                          \
-		.name = "since", .type = OPTION_STRING, .metavar = "TIME",                         \
-		.flags = OPTION_NOT_EMPTY,                                                         \
-		.help = "Print only the " things " that occurred since this simulated time. "      \
-			"Specify a duration such as 10m, or a UTC "                                \
-			"time such as 2026-12-01 or 2026-12-01T09:30:00Z"                          \
-	}
+	{.name = "since",                                                                          \
+	    .type = OPTION_STRING,                                                                 \
+	    .metavar = "TIME",                                                                     \
+	    .flags = OPTION_NOT_EMPTY,                                                             \
+	    .help = "Print only the " things " that occurred since this simulated time. "          \
+		    "Specify a duration such as 10m, or a UTC "                                    \
+		    "time such as 2026-12-01 or 2026-12-01T09:30:00Z"}
 /* Parses the value of --since, which is either an absolute time or a duration before 'now'. */
 MUST_CHECK int lab_since_read(const char *text, int64_t now, int64_t *since, struct error *err);
 

@@ -24,40 +24,29 @@ extern const char *const output_text_aliases[];
  */
 #define FORMATS_BASIC                                                                              \
 	{"text", "Plain text for reading in a terminal", output_text_aliases},                     \
-	{                                                                                          \
-		"json", "JSON for scripts"                                                         \
-	}
+	    {"json", "JSON for scripts"}
 #define FORMATS_PAGE                                                                               \
 	FORMATS_BASIC, {"markdown", "Markdown for tickets and pull requests"}, FORMAT_HTML
-#define FORMAT_HTML                                                                                \
-	{                                                                                          \
-		"html", "A self-contained web page"                                                \
-	}
-#define FORMAT_CSV                                                                                 \
-	{                                                                                          \
-		"csv", "The table rows as CSV, for spreadsheets"                                   \
-	}
-#define FORMAT_JUNIT                                                                               \
-	{                                                                                          \
-		"junit", "JUnit XML, for the test report of a CI system"                           \
-	}
+#define FORMAT_HTML {"html", "A self-contained web page"}
+#define FORMAT_CSV {"csv", "The table rows as CSV, for spreadsheets"}
+#define FORMAT_JUNIT {"junit", "JUnit XML, for the test report of a CI system"}
 
 #define OUTPUT_OPTION_OF(formats, otherwise)                                                       \
-	{                                                                                          \
-		.name = "output", CHOICES(formats), .default_text = (otherwise),                   \
-		.help = "The output format"                                                        \
-	}
+	{.name = "output",                                                                         \
+	    CHOICES(formats),                                                                      \
+	    .default_text = (otherwise),                                                           \
+	    .help = "The output format"}
 #define OUTPUT_OPTION(formats)                                                                     \
 	OUTPUT_OPTION_OF(formats, "text if the output goes to a terminal, otherwise json")
 #define OUTPUT_OPTION_JSON(formats) OUTPUT_OPTION_OF(formats, "json")
 /* 'extensions' lists the file name extensions of the command's formats, for the help. */
 #define SAVE_OPTION(extensions)                                                                    \
-	{                                                                                          \
-		.name = "save", .type = OPTION_PATH, .metavar = "FILE",                            \
-		.flags = OPTION_REPEATS | OPTION_WRITTEN,                                          \
-		.help = "Also write the report to this file, whose extension selects the "         \
-			"format: " extensions ". You can repeat this option"                       \
-	}
+	{.name = "save",                                                                           \
+	    .type = OPTION_PATH,                                                                   \
+	    .metavar = "FILE",                                                                     \
+	    .flags = OPTION_REPEATS | OPTION_WRITTEN,                                              \
+	    .help = "Also write the report to this file, whose extension selects the "             \
+		    "format: " extensions ". You can repeat this option"}
 
 /*
  * Returns true unless the output format is JSON. Commands with an --output option use this function

@@ -16,7 +16,10 @@ struct reply;
 
 #define DATABASE_OPTION(help_text)                                                                 \
 	{                                                                                          \
-		.name = "database", .type = OPTION_SECRET, .metavar = "URL", .help = (help_text),  \
+	    .name = "database",                                                                    \
+	    .type = OPTION_SECRET,                                                                 \
+	    .metavar = "URL",                                                                      \
+	    .help = (help_text),                                                                   \
 	}
 
 /* These output fields appear only if the estate is shared. */

@@ -192,7 +192,7 @@ static void put_cluster_table(const struct screen *screen)
 	}
 	rows = json_new_array();
 	for (const struct json *cluster = json_first(clusters); cluster;
-	     cluster = json_next(cluster)) {
+	    cluster = json_next(cluster)) {
 		struct json *row = json_new_object();
 
 		for (size_t i = 0; i < ARRAY_LENGTH(columns); i++) {

@@ -21,10 +21,7 @@ struct bytes {
 	bool failed;
 };
 
-#define BYTES_INIT                                                                                 \
-	{                                                                                          \
-		NULL, 0, 0, false                                                                  \
-	}
+#define BYTES_INIT {NULL, 0, 0, false}
 
 void bytes_init(struct bytes *bytes);
 /* Frees the contents, and leaves the buffer empty and reusable. Accepts NULL. */

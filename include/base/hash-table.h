@@ -23,7 +23,7 @@ struct hash_table {
 };
 
 /* Returns the item that contains 'link', which must not be NULL. */
-#define HASH_ITEM(link, type, member) ((type *)(void *)((char *)(link)-offsetof(type, member)))
+#define HASH_ITEM(link, type, member) ((type *)(void *)((char *)(link) - offsetof(type, member)))
 
 /*
  * Ensures that the table has capacity for one more item. Returns false if memory runs out. Removing

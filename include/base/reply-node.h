@@ -40,10 +40,7 @@ struct reply_node {
 	size_t n_children;
 };
 
-#define OPTIONAL_STRING(member)                                                                    \
-	{                                                                                          \
-		.name = (member), .type = REPLY_STRING, .flags = REPLY_OPTIONAL                    \
-	}
+#define OPTIONAL_STRING(member) {.name = (member), .type = REPLY_STRING, .flags = REPLY_OPTIONAL}
 
 /*
  * Declares an object whose children are in the array 'fields'. Use "" as the name of the root
@@ -51,8 +48,10 @@ struct reply_node {
  */
 #define OBJECT_NODE(node_name, fields)                                                             \
 	{                                                                                          \
-		.name = (node_name), .type = REPLY_OBJECT, .children = (fields),                   \
-		.n_children = ARRAY_LENGTH(fields),                                                \
+	    .name = (node_name),                                                                   \
+	    .type = REPLY_OBJECT,                                                                  \
+	    .children = (fields),                                                                  \
+	    .n_children = ARRAY_LENGTH(fields),                                                    \
 	}
 
 /* Declares the root object or an array element. The argument is an initializer list of fields. */
@@ -61,7 +60,10 @@ struct reply_node {
 /* Declares an array. 'element' points to the node that describes each element. */
 #define LIST_NODE(node_name, element)                                                              \
 	{                                                                                          \
-		.name = (node_name), .type = REPLY_ARRAY, .children = (element), .n_children = 1,  \
+	    .name = (node_name),                                                                   \
+	    .type = REPLY_ARRAY,                                                                   \
+	    .children = (element),                                                                 \
+	    .n_children = 1,                                                                       \
 	}
 
 #endif

@@ -86,19 +86,19 @@ struct lab_report {
 		enum lab_kind kind;
 		const char *name;
 		enum lab_action action;
-	} * items; /* One item per declared resource, in processing order. */
+	} *items; /* One item per declared resource, in processing order. */
 	size_t n_items;
 	struct lab_named_cluster {
 		const char *name, *cluster_id; /* The ID is empty if the cluster wasn't created. */
-	} * clusters; /* The clusters, in the order in which they are declared. */
+	} *clusters; /* The clusters, in the order in which they are declared. */
 	size_t n_clusters;
 	/* 'key_stores' and 'kms_keys' are NULL unless the document has a "kms" field. */
 	struct lab_key_store {
 		const char *name, *id;
-	} * key_stores;
+	} *key_stores;
 	struct lab_kms_key {
 		const char *alias, *id, *arn;
-	} * kms_keys;
+	} *kms_keys;
 	size_t n_key_stores, n_kms_keys;
 	/* The problems that remain, in the same form as the texts of lab_plan_warnings(). */
 	const char **warnings;

@@ -300,10 +300,7 @@ struct saved_inventory {
 	size_t n_unmatched_stores;
 	int64_t modified; /* When the newest file was last modified, or 0 if that is unknown. */
 };
-#define SAVED_INVENTORY_INIT                                                                       \
-	{                                                                                          \
-		.n_clusters = 0                                                                    \
-	}
+#define SAVED_INVENTORY_INIT {.n_clusters = 0}
 void saved_inventory_done(struct saved_inventory *saved);
 /*
  * These functions record a problem with the inventory. reader_gap() also marks the inventory as

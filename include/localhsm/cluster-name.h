@@ -25,7 +25,7 @@ struct cluster_names {
 		char id[RESOURCE_ID_MAX + 1];
 		char *name; /* Empty if the cluster has no name. Escape it in any output. */
 		bool is_deleted;
-	} * at;
+	} *at;
 	size_t count;
 };
 void cluster_names_done(struct cluster_names *names);

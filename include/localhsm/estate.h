@@ -240,7 +240,7 @@ struct cluster_view {
 	bool dual_stack;
 	struct subnet_view {
 		char zone[32], subnet_id[32];
-	} * subnets;
+	} *subnets;
 	size_t n_subnets;
 	struct hsm_view *hsms;
 	size_t n_hsms;

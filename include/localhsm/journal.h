@@ -159,10 +159,7 @@ struct journal_report {
 	int64_t duration; /* Estimate of how long all the commands would take on AWS. */
 	double hsm_hours; /* HSM hours that AWS would bill while the commands run. */
 };
-#define JOURNAL_REPORT_INIT                                                                        \
-	{                                                                                          \
-		.began = 0                                                                         \
-	}
+#define JOURNAL_REPORT_INIT {.began = 0}
 
 /*
  * Reads the journal into 'report', and estimates how long the commands would take on AWS. The

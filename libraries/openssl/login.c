@@ -24,7 +24,7 @@ static struct login_state {
 	pthread_mutex_t lock;
 	unsigned char
 	    rejected_pin_digest[DIGEST_MAX]; /* SHA-512 digest of the last rejected PIN. */
-} * login_state;
+} *login_state;
 /* The digest of the last PIN that was rejected in this process. */
 static unsigned char own_rejected_pin_digest[DIGEST_MAX];
 

@@ -58,19 +58,13 @@ extern struct software software;
 	OSSL_FUNC_asym_cipher_##name(&software.asym_cipher[KIND_RSA][OSSL_FUNC_ASYM_CIPHER_##NAME])
 
 /* Defines an entry in an OSSL_DISPATCH table. */
-#define FUNCTION(NAME, function)                                                                   \
-	{                                                                                          \
-		OSSL_FUNC_##NAME, (void (*)(void))(function)                                       \
-	}
+#define FUNCTION(NAME, function) {OSSL_FUNC_##NAME, (void (*)(void))(function)}
 /*
  * Defines a dispatch table entry that points directly to the default provider's function. Don't use
  * this macro for a function that receives one of our own key or operation structures, because the
  * default provider can't interpret them.
  */
-#define UNWRAPPED(NAME)                                                                            \
-	{                                                                                          \
-		OSSL_FUNC_##NAME, NULL                                                             \
-	}
+#define UNWRAPPED(NAME) {OSSL_FUNC_##NAME, NULL}
 
 /*
  * Expands to the name of the dispatch table for one key type. EACH_KIND(TABLE_OF) lists the tables

@@ -58,7 +58,7 @@ struct result handles_open(void)
 void handles_close(void)
 {
 	for (struct hash_link *link = hash_table_walk(&table.entries, NULL), *next; link;
-	     link = next) {
+	    link = next) {
 		next = hash_table_walk(&table.entries, link);
 		drop(HASH_ITEM(link, struct entry, link));
 	}

@@ -38,10 +38,7 @@
 #include <stdint.h>
 
 /* Defines the shape of a request or nested structure, given a table of its fields. */
-#define INPUT(table)                                                                               \
-	{                                                                                          \
-		.type = JSON_OBJECT, .members = (table), .n_members = ARRAY_LENGTH(table)          \
-	}
+#define INPUT(table) {.type = JSON_OBJECT, .members = (table), .n_members = ARRAY_LENGTH(table)}
 
 /*
  * Validates a request against the API model. A null field is treated as missing.

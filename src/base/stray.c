@@ -10,9 +10,7 @@ enum field { FIELD_USERNAME, FIELD_PASSWORD, FIELD_COUNT };
 enum side { SIDE_START, SIDE_END, SIDE_COUNT };
 
 #define SENTENCES(field, name)                                                                     \
-	{                                                                                          \
-		"The " field " starts with " name ". ", "The " field " ends with " name ". "       \
-	}
+	{"The " field " starts with " name ". ", "The " field " ends with " name ". "}
 #define STRAY(bytes, name)                                                                         \
 	{                                                                                          \
 		bytes,                                                                             \

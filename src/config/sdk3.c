@@ -142,7 +142,7 @@ static int read_servers_file(struct reading *reading, const struct json *root)
 	if (rc != 0)
 		return rc;
 	for (const struct json *server = json_first(members.servers); rc == 0 && server;
-	     server = json_next(server))
+	    server = json_next(server))
 		rc = add_server(reading, server, NULL);
 	return rc;
 }

@@ -60,7 +60,7 @@ static void restore_entries(void)
 static thread_local struct segment {
 	ERR_STATE *entries;
 	struct segment *next;
-} * saved;
+} *saved;
 
 static void save_entries(void)
 {

@@ -26,7 +26,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define NO_GROUP ((gid_t)-1)
+#define NO_GROUP ((gid_t) - 1)
 #define GROUP_BITS ((mode_t)(S_IRWXG | S_ISGID))
 
 struct rights {

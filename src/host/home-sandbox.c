@@ -139,7 +139,7 @@ static bool is_allowed(const char *name, const char *path)
 	if (!sandbox_resolve(path, resolved))
 		return false;
 	for (const char *at = NULL;
-	     (at = sandbox_next_place(places, SANDBOX_MOUNTED, at)) != NULL;) {
+	    (at = sandbox_next_place(places, SANDBOX_MOUNTED, at)) != NULL;) {
 		if (path_within(at, resolved))
 			return true;
 	}

@@ -32,7 +32,7 @@ static long find_sudo(void)
 	pid_t process = getppid();
 
 	for (int i = 0; i < ANCESTORS_MAX && process > 0 && process_read_status(process, &status);
-	     i++) {
+	    i++) {
 		if (strcmp(status.name, "sudo") == 0)
 			return process;
 		process = status.parent;

@@ -245,7 +245,7 @@ static int add_slots(struct store *store, uint64_t appliance, const char *host, 
 
 	for (size_t i = 0; rc == 0 && i < count; i++) {
 		for (size_t j = 0; rc == 0 && has_host(&all[i], host) && j < all[i].n_partitions;
-		     j++)
+		    j++)
 			rc = add_slot(store, all[i].partitions[j], slots, err);
 	}
 	free(all);

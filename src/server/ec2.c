@@ -124,7 +124,7 @@ int ec2_prepare_call(const struct api_caller *caller, struct estate *estate, con
 	if (strcmp(operation, "CreateCluster") != 0 || json_count(ids) > CLUSTER_SUBNETS_MAX)
 		return 0;
 	for (const struct json *at = json_first(ids); at && rc == 0 && !is_unreachable;
-	     at = json_next(at)) {
+	    at = json_next(at)) {
 		if (is_id(json_string(at), "subnet-"))
 			rc = look_up_subnet(caller, estate, json_string(at), &is_unreachable, err);
 	}

@@ -93,7 +93,7 @@ const char *fetch_post(
 	    strlen(body), body);
 	failure = strerror(ENOMEM);
 	for (const struct addrinfo *at = addresses;
-	     at && failure && response->len == 0 && !bytes_failed(&request); at = at->ai_next)
+	    at && failure && response->len == 0 && !bytes_failed(&request); at = at->ai_next)
 		failure = exchange(at, &request, response);
 	freeaddrinfo(addresses);
 	bytes_done(&request);

@@ -86,7 +86,7 @@ uint64_t db_new_revision(void);
 	F(P, int, query,                                                                           \
 	    (struct db * handle, const struct db_query *query, struct db_rows **out,               \
 		struct error *err))                                                                \
-	F(P, int, last_id, (struct db * handle, int64_t * id, struct error * err))                 \
+	F(P, int, last_id, (struct db * handle, int64_t *id, struct error *err))                   \
 	F(P, int, counter,                                                                         \
 	    (struct db * handle, const char *table, int64_t *last, struct error *err))             \
 	F(P, int, set_counter,                                                                     \

@@ -126,7 +126,7 @@ const struct key_file *key_files_find(struct key_files *files, const char *clust
 	(void)snprintf(text, sizeof(text), "%s/%s.pem", cluster_id, user->name);
 	for (size_t i = array_lower_bound(
 		 &plain, files->at, files->count, sizeof(*files->at), compare_texts);
-	     i < files->count && starts_with(files->at[i].name, plain); i++) {
+	    i < files->count && starts_with(files->at[i].name, plain); i++) {
 		if (has_key_of(&files->at[i], user, follows_links))
 			return &files->at[i];
 	}

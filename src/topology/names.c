@@ -164,7 +164,7 @@ static bool is_first_mention(const char *text, const char *id, size_t len)
 	size_t other_len;
 
 	for (const char *other = next_id(text, text, &other_len); other && other < id;
-	     other = next_id(text, other + other_len, &other_len)) {
+	    other = next_id(text, other + other_len, &other_len)) {
 		if (other_len == len && memcmp(other, id, len) == 0)
 			return false;
 	}
@@ -186,7 +186,7 @@ void cluster_names_split(
 	size_t len;
 
 	for (const char *id = names ? next_id(text, text, &len) : NULL; id;
-	     id = next_id(text, id + len, &len)) {
+	    id = next_id(text, id + len, &len)) {
 		const char *name = find_name(names, id, len), *after = id + len;
 		/* The name joins any details that already follow the ID in parentheses. */
 		const bool has_details = starts_with(after, " (");

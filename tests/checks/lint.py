@@ -34,8 +34,7 @@ SHORT_ANALYSIS = [f"--extra-arg={word}" for word in ("-Xclang", "-analyzer-confi
 # every test, and let glibc use huge pages and keep more freed blocks.
 FAST_MALLOC = {"MALLOC_PERTURB_": "0", "GLIBC_TUNABLES": "glibc.malloc.hugetlb=1:glibc.malloc.tcache_count=4000"}
 # Other versions lay out the same code differently.
-FORMAT_VERSION = 14
-SKIPPED = 77
+FORMAT = "clang-format-22"
 RUNBOOK = "scripts/migrate"
 OLDER = {line for line in tree.read("tests/checks/unlinted.txt").splitlines() if line and not line.startswith("#")}
 
@@ -57,17 +56,13 @@ def newer(*endings):
     return [path for path in tree.files(*endings, folders=(*tree.C_FOLDERS, "scripts")) if path not in OLDER]
 
 
-def major_version(tool):
-    return int(re.search(r"version (\d+)", subprocess.check_output([tool, "--version"], encoding="utf-8"))[1])
-
-
 # Each linter returns its command and its files.
 
 def clang_format(_build):
-    if major_version("clang-format") != FORMAT_VERSION:
-        print(f"it needs clang-format {FORMAT_VERSION}")
-        sys.exit(SKIPPED)
-    return ["clang-format", "--dry-run", "--Werror"], newer(".c", ".h")
+    version = subprocess.check_output([FORMAT, "--version"], encoding="utf-8").strip()
+    if "version 22." not in version:
+        sys.exit(f"The format check needs clang-format 22, but {FORMAT} reports: {version}")
+    return [FORMAT, "--dry-run", "--Werror"], newer(".c", ".h")
 
 
 def clang_tidy(build):

@@ -150,14 +150,14 @@ esac
 	[ ! -f "$lab/new/\$word" ] || $(type -P cp) "$lab/new/\$word" '$lab/bin'
 done
 END
-for name in cppcheck esbuild flake8 mypy shellcheck clang-format clang-tidy-22 jq; do
+for name in cppcheck esbuild flake8 mypy shellcheck clang-format-22 clang-tidy-22 jq; do
 	cp "$lab/new/meson" "$lab/new/$name"
 done
 
 # An unavailable optional package doesn't stop the others from being installed, and is reported on standard output.
 groups=(demo static)
 printf '%s\n' esbuild mypy >"$lab/unavailable"
-says 0 'Installing: jq clang-format clang-tidy-22 cppcheck flake8 shellcheck'
+says 0 'Installing: jq clang-format-22 clang-tidy-22 cppcheck flake8 shellcheck'
 diff - "$lab/out" <<-'END'
 	esbuild is missing or too old
 	mypy is missing or too old

@@ -117,9 +117,9 @@ static int render_rows(
 	if (!tree)
 		return (int)err->code;
 	for (struct json *field = json_at_mutable(tree, 0); field;
-	     field = json_next_mutable(field)) {
+	    field = json_next_mutable(field)) {
 		for (struct json *row = json_at_mutable(field, 0); row;
-		     row = json_next_mutable(row))
+		    row = json_next_mutable(row))
 			out->failed = out->failed || !annotate_row(reply->shell, row);
 	}
 	bytes_append_text(out, bytes_text(&reply->shell->summary));

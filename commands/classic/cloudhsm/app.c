@@ -91,7 +91,7 @@ int tool_print(struct tool *tool, const struct json *object)
 	int rc = 0;
 
 	for (const struct json *at = next_field(object, ""); at;
-	     at = next_field(object, json_name(at)))
+	    at = next_field(object, json_name(at)))
 		sorted = tool_json_add(sorted, json_name(at), json_copy(at));
 	if (sorted)
 		json_print(sorted, 4, &text);

@@ -58,20 +58,18 @@ struct lunash_action {
 	.examples = &(const struct example){explanation, line}, .n_examples = 1
 
 #define NAME_OPTION(word, text)                                                                    \
-	{                                                                                          \
-		.name = (word), .type = OPTION_STRING, .metavar = "name", .help = (text),          \
-		.flags = OPTION_REQUIRED                                                           \
-	}
+	{.name = (word),                                                                           \
+	    .type = OPTION_STRING,                                                                 \
+	    .metavar = "name",                                                                     \
+	    .help = (text),                                                                        \
+	    .flags = OPTION_REQUIRED}
 #define SECRET_OPTION(word, text)                                                                  \
-	{                                                                                          \
-		.name = (word), .type = OPTION_SECRET, .metavar = "text",                          \
-		.help = text "; prompted for if omitted"                                           \
-	}
+	{.name = (word),                                                                           \
+	    .type = OPTION_SECRET,                                                                 \
+	    .metavar = "text",                                                                     \
+	    .help = text "; prompted for if omitted"}
 #define PARTITION_OPTION NAME_OPTION("partition", "name of the partition")
-#define FORCE_OPTION                                                                               \
-	{                                                                                          \
-		.name = "force", .type = OPTION_FLAG, .help = "does not ask for confirmation"      \
-	}
+#define FORCE_OPTION {.name = "force", .type = OPTION_FLAG, .help = "does not ask for confirmation"}
 
 /* app.c */
 int lunash_prepare(struct command_context *context, const struct command *command,

@@ -6,10 +6,11 @@
 
 #define CLIENT_OPTION NAME_OPTION("client", "name of the client")
 #define HOST_OPTION(word, what)                                                                    \
-	{                                                                                          \
-		.name = (word), .type = OPTION_STRING, .metavar = (what),                          \
-		.help = what " of the client's host", .one_of = 1                                  \
-	}
+	{.name = (word),                                                                           \
+	    .type = OPTION_STRING,                                                                 \
+	    .metavar = (what),                                                                     \
+	    .help = what " of the client's host",                                                  \
+	    .one_of = 1}
 
 static bool is_address(const char *host)
 {

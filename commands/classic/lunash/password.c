@@ -6,10 +6,9 @@
 #define OLD_OPTION SECRET_OPTION("oldpw", "current password")
 #define NEW_OPTION SECRET_OPTION("newpw", "new password")
 #define CU_OPTION                                                                                  \
-	{                                                                                          \
-		.name = "cu", .type = OPTION_FLAG,                                                 \
-		.help = "applies to the Crypto User, not the Crypto Officer"                       \
-	}
+	{.name = "cu",                                                                             \
+	    .type = OPTION_FLAG,                                                                   \
+	    .help = "applies to the Crypto User, not the Crypto Officer"}
 
 static int ask_new(struct lunash_app *app, struct error *err)
 {

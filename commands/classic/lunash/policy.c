@@ -7,10 +7,12 @@
 #include <stdio.h>
 
 #define BYTE_OPTION(word, text)                                                                    \
-	{                                                                                          \
-		.name = (word), .type = OPTION_U64, .metavar = "number", .max = 255,               \
-		.help = (text), .flags = OPTION_REQUIRED                                           \
-	}
+	{.name = (word),                                                                           \
+	    .type = OPTION_U64,                                                                    \
+	    .metavar = "number",                                                                   \
+	    .max = 255,                                                                            \
+	    .help = (text),                                                                        \
+	    .flags = OPTION_REQUIRED}
 #define POLICY_OPTIONS                                                                             \
 	BYTE_OPTION("policy", "code of the policy"),                                               \
 	    BYTE_OPTION("value", "0 for off, 1 for on, or a number"), FORCE_OPTION

@@ -37,9 +37,13 @@ extern const struct option_choice shake256_choice;
  */
 #define DATA_TYPE_OPTION(values, text, option_flags, default_value)                                \
 	{                                                                                          \
-		.name = "data-type", .type = OPTION_ENUM, .help = (text), .choices = (values),     \
-		.n_choices = DATA_TYPE_CHOICES, .flags = OPTION_ANY_CASE | (option_flags),         \
-		.default_text = (default_value),                                                   \
+	    .name = "data-type",                                                                   \
+	    .type = OPTION_ENUM,                                                                   \
+	    .help = (text),                                                                        \
+	    .choices = (values),                                                                   \
+	    .n_choices = DATA_TYPE_CHOICES,                                                        \
+	    .flags = OPTION_ANY_CASE | (option_flags),                                             \
+	    .default_text = (default_value),                                                       \
 	}
 
 #define DIGEST_OPTION(option_flags, default_value)                                                 \
@@ -49,16 +53,22 @@ extern const struct option_choice shake256_choice;
 /* Defines --hash-function for a mechanism that supports only one hash function. */
 #define ONLY_HASH_OPTION(choice)                                                                   \
 	{                                                                                          \
-		.name = "hash-function", .type = OPTION_ENUM,                                      \
-		.help = "Hash function; this mechanism supports only one", .choices = (choice),    \
-		.n_choices = 1, .flags = OPTION_REQUIRED | OPTION_ANY_CASE,                        \
+	    .name = "hash-function",                                                               \
+	    .type = OPTION_ENUM,                                                                   \
+	    .help = "Hash function; this mechanism supports only one",                             \
+	    .choices = (choice),                                                                   \
+	    .n_choices = 1,                                                                        \
+	    .flags = OPTION_REQUIRED | OPTION_ANY_CASE,                                            \
 	}
 
 #define SALT_LENGTH_OPTION                                                                         \
 	{                                                                                          \
-		.name = "salt-length", .type = OPTION_U64,                                         \
-		.help = "Length of the salt in bytes, 0 or more", .max = UINT64_MAX,               \
-		.numbers = "0 or more", .flags = OPTION_REQUIRED,                                  \
+	    .name = "salt-length",                                                                 \
+	    .type = OPTION_U64,                                                                    \
+	    .help = "Length of the salt in bytes, 0 or more",                                      \
+	    .max = UINT64_MAX,                                                                     \
+	    .numbers = "0 or more",                                                                \
+	    .flags = OPTION_REQUIRED,                                                              \
 	}
 
 /*

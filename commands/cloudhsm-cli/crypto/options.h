@@ -16,14 +16,18 @@ enum crypto_one_of { ONE_OF_DATA = 1, ONE_OF_SIGNATURE };
 
 #define MESSAGE_PATH_OPTION                                                                        \
 	{                                                                                          \
-		.name = "data-path", .type = OPTION_PATH, .one_of = ONE_OF_DATA,                   \
-		.help = "Binary file that contains the data",                                      \
+	    .name = "data-path",                                                                   \
+	    .type = OPTION_PATH,                                                                   \
+	    .one_of = ONE_OF_DATA,                                                                 \
+	    .help = "Binary file that contains the data",                                          \
 	}
 
 #define MESSAGE_OPTION                                                                             \
 	{                                                                                          \
-		.name = "data", .type = OPTION_STRING, .one_of = ONE_OF_DATA,                      \
-		.help = "The data in base64",                                                      \
+	    .name = "data",                                                                        \
+	    .type = OPTION_STRING,                                                                 \
+	    .one_of = ONE_OF_DATA,                                                                 \
+	    .help = "The data in base64",                                                          \
 	}
 
 #endif

@@ -35,16 +35,21 @@ enum own_option {
 
 #define AAD_OPTION                                                                                 \
 	{                                                                                          \
-		.name = "aad", .type = OPTION_HEX,                                                 \
-		.help = "Additional authenticated data in hexadecimal, such as 0x10",              \
+	    .name = "aad",                                                                         \
+	    .type = OPTION_HEX,                                                                    \
+	    .help = "Additional authenticated data in hexadecimal, such as 0x10",                  \
 	}
 
 #define TAG_LENGTH_BITS_OPTION                                                                     \
 	{                                                                                          \
-		.name = "tag-length-bits", .type = OPTION_U64,                                     \
-		.help = "Length of the tag in bits: 64 to 128 in steps of 8",                      \
-		.min = WRAP_TAG_BITS_MIN, .max = WRAP_TAG_BITS_MAX, .step = 8,                     \
-		.numbers = "64 to 128 in steps of 8", .flags = OPTION_REQUIRED,                    \
+	    .name = "tag-length-bits",                                                             \
+	    .type = OPTION_U64,                                                                    \
+	    .help = "Length of the tag in bits: 64 to 128 in steps of 8",                          \
+	    .min = WRAP_TAG_BITS_MIN,                                                              \
+	    .max = WRAP_TAG_BITS_MAX,                                                              \
+	    .step = 8,                                                                             \
+	    .numbers = "64 to 128 in steps of 8",                                                  \
+	    .flags = OPTION_REQUIRED,                                                              \
 	}
 
 #define GCM_OPTIONS(first)                                                                         \
@@ -69,10 +74,7 @@ struct mechanism_values {
 	struct wrap_parameters parameters;
 	struct bytes aad;
 };
-#define MECHANISM_VALUES_INIT                                                                      \
-	{                                                                                          \
-		.aad = BYTES_INIT                                                                  \
-	}
+#define MECHANISM_VALUES_INIT {.aad = BYTES_INIT}
 
 /*
  * Fills in 'values' from the mechanism's options, which start at index 'first'. Returns

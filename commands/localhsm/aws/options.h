@@ -10,40 +10,50 @@
 
 #define REGION_OPTION                                                                              \
 	{                                                                                          \
-		.name = "region", .type = OPTION_STRING, .flags = OPTION_ANYWHERE,                 \
-		.complete = complete_regions,                                                      \
-		.default_text = "the first Region found in AWS_REGION, AWS_DEFAULT_REGION, or "    \
-				"your profile, and otherwise us-east-1",                           \
+	    .name = "region",                                                                      \
+	    .type = OPTION_STRING,                                                                 \
+	    .flags = OPTION_ANYWHERE,                                                              \
+	    .complete = complete_regions,                                                          \
+	    .default_text = "the first Region found in AWS_REGION, AWS_DEFAULT_REGION, or "        \
+			    "your profile, and otherwise us-east-1",                               \
 	}
 #define PROFILE_OPTION                                                                             \
 	{                                                                                          \
-		.name = "profile", .type = OPTION_STRING, .flags = OPTION_ANYWHERE,                \
-		.help = "The AWS CLI profile that supplies the default Region and output format. " \
-			"The profile's credentials are ignored, because localhsm simulates a "     \
-			"single account",                                                          \
+	    .name = "profile",                                                                     \
+	    .type = OPTION_STRING,                                                                 \
+	    .flags = OPTION_ANYWHERE,                                                              \
+	    .help = "The AWS CLI profile that supplies the default Region and output format. "     \
+		    "The profile's credentials are ignored, because localhsm simulates a "         \
+		    "single account",                                                              \
 	}
 #define ENDPOINT_OPTION                                                                            \
 	{                                                                                          \
-		.name = "endpoint-url", .type = OPTION_STRING, .metavar = "URL",                   \
-		.flags = OPTION_ANYWHERE,                                                          \
-		.help = "Accepted for compatibility with the AWS CLI, but ignored. The call "      \
-			"always goes to the simulator",                                            \
+	    .name = "endpoint-url",                                                                \
+	    .type = OPTION_STRING,                                                                 \
+	    .metavar = "URL",                                                                      \
+	    .flags = OPTION_ANYWHERE,                                                              \
+	    .help = "Accepted for compatibility with the AWS CLI, but ignored. The call "          \
+		    "always goes to the simulator",                                                \
 	}
 #define INPUT_OPTION                                                                               \
 	{                                                                                          \
-		.name = "cli-input-json", .type = OPTION_STRING, .metavar = "JSON",                \
-		.flags = OPTION_SUFFICES,                                                          \
-		.help =                                                                            \
-		    "The parameters as a JSON object that uses their API names, or file://PATH "   \
+	    .name = "cli-input-json",                                                              \
+	    .type = OPTION_STRING,                                                                 \
+	    .metavar = "JSON",                                                                     \
+	    .flags = OPTION_SUFFICES,                                                              \
+	    .help = "The parameters as a JSON object that uses their API names, or file://PATH "   \
 		    "to read the object from a file. Other options override these parameters",     \
 	}
 #define SKELETON_OPTION                                                                            \
 	{                                                                                          \
-		.name = "generate-cli-skeleton", .type = OPTION_ENUM, .choices = aws_skeletons,    \
-		.n_choices = AWS_SKELETONS, .later_choices = aws_later_skeletons,                  \
-		.flags = OPTION_SUFFICES | OPTION_BARE,                                            \
-		.help = "Instead of making the call, print either a sample response or a "         \
-			"template for --cli-input-json",                                           \
+	    .name = "generate-cli-skeleton",                                                       \
+	    .type = OPTION_ENUM,                                                                   \
+	    .choices = aws_skeletons,                                                              \
+	    .n_choices = AWS_SKELETONS,                                                            \
+	    .later_choices = aws_later_skeletons,                                                  \
+	    .flags = OPTION_SUFFICES | OPTION_BARE,                                                \
+	    .help = "Instead of making the call, print either a sample response or a "             \
+		    "template for --cli-input-json",                                               \
 	}
 
 /* The global options, which go at the end of each command's option table. */
@@ -65,25 +75,33 @@
 /* Defines a hidden option that is accepted but ignored, such as a connection or display setting. */
 #define AWS_IGNORED_OPTION(option_name, option_type)                                               \
 	{                                                                                          \
-		.name = (option_name), .type = (option_type),                                      \
-		.help = "Accepted for compatibility with the AWS CLI, but ignored",                \
-		.flags = OPTION_ANYWHERE | OPTION_HIDDEN,                                          \
+	    .name = (option_name),                                                                 \
+	    .type = (option_type),                                                                 \
+	    .help = "Accepted for compatibility with the AWS CLI, but ignored",                    \
+	    .flags = OPTION_ANYWHERE | OPTION_HIDDEN,                                              \
 	}
 #define AWS_UNSIMULATED_OPTION(option_name, option_type, text)                                     \
 	{                                                                                          \
-		.name = (option_name), .type = (option_type), .help = (text),                      \
-		.flags = OPTION_LATER,                                                             \
+	    .name = (option_name),                                                                 \
+	    .type = (option_type),                                                                 \
+	    .help = (text),                                                                        \
+	    .flags = OPTION_LATER,                                                                 \
 	}
 
 /* These macros define the pagination options of list operations. */
 #define PAGING_NUMBER_OPTION(option_name, text)                                                    \
 	{                                                                                          \
-		.name = (option_name), .type = OPTION_U64, .min = 1, .max = UINT32_MAX,            \
-		.help = (text),                                                                    \
+	    .name = (option_name),                                                                 \
+	    .type = OPTION_U64,                                                                    \
+	    .min = 1,                                                                              \
+	    .max = UINT32_MAX,                                                                     \
+	    .help = (text),                                                                        \
 	}
 #define PAGING_TOKEN_OPTION(option_name, text)                                                     \
 	{                                                                                          \
-		.name = (option_name), .type = OPTION_STRING, .help = (text),                      \
+	    .name = (option_name),                                                                 \
+	    .type = OPTION_STRING,                                                                 \
+	    .help = (text),                                                                        \
 	}
 #define AUTOMATIC_PAGING_OPTIONS                                                                   \
 	PAGING_NUMBER_OPTION("max-items", "The maximum number of items to print. If more items "   \

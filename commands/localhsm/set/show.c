@@ -53,12 +53,14 @@ static int run(struct command_context *context, const struct args *args, struct 
 }
 
 #define SHOW_COMMAND(setting, summary_text)                                                        \
-	{                                                                                          \
-		.path = "set " setting, .summary = (summary_text),                                 \
-		.description = SHOW_DESCRIPTION, EXAMPLES({{"Show the setting", "set " setting}}), \
-		.reply = SETTING_REPLY(setting), .style = ANSWER_FIELDS, .data = (setting),        \
-		.run = run                                                                         \
-	}
+	{.path = "set " setting,                                                                   \
+	    .summary = (summary_text),                                                             \
+	    .description = SHOW_DESCRIPTION,                                                       \
+	    EXAMPLES({{"Show the setting", "set " setting}}),                                      \
+	    .reply = SETTING_REPLY(setting),                                                       \
+	    .style = ANSWER_FIELDS,                                                                \
+	    .data = (setting),                                                                     \
+	    .run = run}
 
 const struct command command_set_journal = SHOW_COMMAND("journal", "Turn the journal on or off");
 const struct command command_set_lag =

@@ -15,7 +15,7 @@ static const struct scratch_kind throw_away = {.prefix = "localhsm-jce-"};
 static struct entry {
 	struct scratch scratch;
 	struct entry *next;
-} * entries;
+} *entries;
 
 /* Creates a temporary directory and returns its path. The argument is the parent directory. */
 int run_make_scratch(struct call *call)

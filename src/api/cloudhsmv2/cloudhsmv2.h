@@ -32,13 +32,10 @@ extern const struct api_shape shape_mode, shape_network_type;
 
 /* Declares a TagList request field. 'text' is the first sentence of the option's help. */
 #define TAG_LIST_MEMBER(is_required, text)                                                         \
-	{                                                                                          \
-		"TagList", &shape_tags, (is_required),                                             \
-		    text                                                                           \
-		    ". Specify a JSON array of tags, or specify each tag as a separate argument, " \
-		    "in shorthand syntax or as {\"Key\": \"KEY\", \"Value\": \"VALUE\"}",          \
-		    "Key=KEY,Value=VALUE"                                                          \
-	}
+	{"TagList", &shape_tags, (is_required),                                                    \
+	    text ". Specify a JSON array of tags, or specify each tag as a separate argument, "    \
+		 "in shorthand syntax or as {\"Key\": \"KEY\", \"Value\": \"VALUE\"}",             \
+	    "Key=KEY,Value=VALUE"}
 /*
  * Reads the request's TagList into an array that the caller must free(). If the request has no
  * TagList, *tags and *count are unchanged.
@@ -67,10 +64,7 @@ MUST_CHECK int input_filters(
 /* Declares an operation's response, given a table of its fields. */
 #define ANSWER(table)                                                                              \
 	(&(const struct reply_node){"", REPLY_OBJECT, 0, (table), ARRAY_LENGTH(table)})
-#define NEXT_TOKEN_NODE                                                                            \
-	{                                                                                          \
-		.name = "NextToken", .type = REPLY_STRING, .flags = REPLY_OPTIONAL                 \
-	}
+#define NEXT_TOKEN_NODE {.name = "NextToken", .type = REPLY_STRING, .flags = REPLY_OPTIONAL}
 
 #define CLUSTER_FIELDS 17
 #define HSM_FIELDS 10

@@ -33,7 +33,7 @@ static bool names_caller(const struct json *principals, const struct identity *c
 	(void)snprintf(in_any_path, sizeof(in_any_path), "arn:*:iam::%s:role/*/%s", caller->account,
 	    caller->name);
 	for (const struct json *at = policy_first(principals); at && caller->is_path_unknown;
-	     at = policy_next(principals, at)) {
+	    at = policy_next(principals, at)) {
 		if (policy_matches(in_any_path, json_string(at), false))
 			return true;
 	}

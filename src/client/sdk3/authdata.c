@@ -116,7 +116,7 @@ static int read_proofs(
 	if (!proofs->proofs)
 		return error_raise(document->err, ERR_MEMORY);
 	for (const struct json *entry = json_first(document->data); rc == 0 && entry;
-	     entry = json_next(entry))
+	    entry = json_next(entry))
 		rc = json_read_object(&reader, entry, entry_fields, ARRAY_LENGTH(entry_fields),
 		    &proofs->proofs[proofs->count++]);
 	return rc;

@@ -22,7 +22,7 @@ struct key_file {
 	struct key_file_piece {
 		enum piece piece;
 		struct secret der;
-	} * pieces;
+	} *pieces;
 	size_t count;
 	enum wrapping wrapping;
 	enum text_form form;

@@ -35,7 +35,7 @@ int declared_subnets_read(struct estate *estate, struct declared_subnets *list, 
 
 	*list = (struct declared_subnets){NULL, 0};
 	for (const char *line = text ? strtok_r(text, "\n", &rest) : NULL; rc == 0 && line;
-	     line = strtok_r(NULL, "\n", &rest)) {
+	    line = strtok_r(NULL, "\n", &rest)) {
 		struct declared_subnet subnet = {.group = ""};
 
 		if (sscanf(line, "%31s %31s %31s %31s", subnet.subnet_id, subnet.zone,

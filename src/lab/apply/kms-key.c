@@ -185,7 +185,7 @@ static int find_or_create(struct key_job *job, struct error *err)
 	if (key->declared_id)
 		rc = describe(job, &key->place, key->declared_id, &job->described, err);
 	for (const struct json *at = json_first(key->aliases); rc == 0 && at && !job->described;
-	     at = json_next(at), place.index++)
+	    at = json_next(at), place.index++)
 		rc = describe(job, &place, json_string(at), &job->described, err);
 	key->action = job->described ? LAB_UNCHANGED : LAB_CREATED;
 	if (rc == 0)
@@ -207,7 +207,7 @@ static int ensure_aliases(struct key_job *job, struct error *err)
 	int rc = 0;
 
 	for (const struct json *at = json_first(key->aliases); rc == 0 && at;
-	     at = json_next(at), place.index++) {
+	    at = json_next(at), place.index++) {
 		const struct kms_request call = {"CreateAlias", &place,
 		    .texts = {{"AliasName", json_string(at)}, {"TargetKeyId", key->id}}};
 		struct json *found = NULL;

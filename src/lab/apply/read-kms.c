@@ -141,7 +141,7 @@ static bool is_repeated(
 		if (strcmp(kms->keys[i].region, region) != 0)
 			continue;
 		for (const struct json *at = json_first(kms->keys[i].aliases); at && at != alias;
-		     at = json_next(at)) {
+		    at = json_next(at)) {
 			if (strcmp(json_string(at), json_string(alias)) == 0)
 				return true;
 		}
@@ -159,7 +159,7 @@ static int check_aliases(
 		    "a key needs an alias or a 'key-id', so that it can be identified when you "
 		    "apply the file again");
 	for (const struct json *at = json_first(key->aliases); at;
-	     at = json_next(at), place.index++) {
+	    at = json_next(at), place.index++) {
 		const char *name = json_string(at);
 
 		/*

@@ -430,7 +430,7 @@ const struct key_record *access_dependent_key(
 		/* As in is_needed_on_any_hsm(), an HSM that can still approve must stay able to. */
 		for (uint64_t hsms = user->crypto_user_on &
 				     check_key_spread(cluster, key)->held_by & ~LISTED_HSMS;
-		     hsms != 0; hsms &= hsms - 1) {
+		    hsms != 0; hsms &= hsms - 1) {
 			managers =
 			    count_key_approvers(cluster, key, key->manage_quorum, hsms & -hsms);
 			if (is_broken_by_repairs(&managers))

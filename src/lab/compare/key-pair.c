@@ -125,7 +125,7 @@ static int check_deletion(const struct merged_pair *pair, const struct key_objec
 		error_raise(refusal, ERR_KEY_AVAILABILITY);
 	/* If every HSM has the same version of the key, checking one HSM is enough. */
 	for (size_t i = merged->first; rc == 0 && !refusal->code && i < side->cluster.n_partitions;
-	     i++) {
+	    i++) {
 		struct key_object key;
 
 		rc = partition_inspect_key(&side->cluster.partitions[i], merged->handle, &key, err);

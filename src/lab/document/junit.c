@@ -117,7 +117,7 @@ static void number_repeated_name(struct junit *junit)
 	struct used_name *used;
 
 	for (struct hash_link *link = hash_table_find(&junit->names, hash); link;
-	     link = hash_table_find_next(link)) {
+	    link = hash_table_find_next(link)) {
 		used = HASH_ITEM(link, struct used_name, link);
 		if (strcmp(used->text, text) == 0) {
 			bytes_append_format(&junit->name, " (%zu)", ++used->count);

@@ -26,7 +26,7 @@ struct tallies {
 	struct tally {
 		const char *text;
 		unsigned count;
-	} * items;
+	} *items;
 	size_t count;
 	unsigned total;
 };

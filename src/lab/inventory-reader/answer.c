@@ -131,7 +131,7 @@ static void parse_key_list(struct reader_source *source, const struct json *data
 	uint64_t number = 0;
 
 	for (const struct json *at = reader_first_item(data, READER_KEYS_MEMBER); at;
-	     at = json_next(at)) {
+	    at = json_next(at)) {
 		parts->is_verbose = parts->is_verbose || has(at, "key-info");
 		if (reader_number(at, "key-reference", &number))
 			reader_page_add_key(source->saved, parts, number);

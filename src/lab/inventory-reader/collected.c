@@ -69,7 +69,7 @@ static void parse_gap(struct reader_source *source, const struct json *entry)
 void reader_parse_collect_gaps(struct reader_source *source, const struct json *object)
 {
 	for (const struct json *at = reader_first_item(object, "collect-gaps"); at;
-	     at = json_next(at))
+	    at = json_next(at))
 		parse_gap(source, at);
 }
 
@@ -170,7 +170,7 @@ void reader_parse_key_stores(struct reader_source *source, const struct json *re
 				 json_text(response, "NextToken")[0] == '\0';
 
 	for (const struct json *at = reader_first_item(response, "CustomKeyStores"); at;
-	     at = json_next(at)) {
+	    at = json_next(at)) {
 		const char *id = json_text(at, "CloudHsmClusterId");
 		struct listed_cluster *cluster =
 		    id[0] != '\0' ? saved_inventory_find_cluster(saved, id) : NULL;

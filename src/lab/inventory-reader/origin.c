@@ -23,9 +23,9 @@ static bool copy_argument(const char *line, const char *option, char *to, size_t
 		return false;
 	at += strlen(option);
 	at += strspn(at, " ='\"");
-	for (; len + 1 < size &&
-	       (isalnum((unsigned char)at[len]) || at[len] == '_' || at[len] == '-');
-	     len++)
+	for (;
+	    len + 1 < size && (isalnum((unsigned char)at[len]) || at[len] == '_' || at[len] == '-');
+	    len++)
 		to[len] = at[len];
 	to[len] = '\0';
 	return true;

@@ -140,7 +140,7 @@ static void fill(const struct parser *parser, struct json *object, const char *r
 static const char *find_zone(const struct json *cluster, const char *subnet)
 {
 	for (const struct json *at = json_first(json_member(cluster, "Hsms")); at;
-	     at = json_next(at)) {
+	    at = json_next(at)) {
 		const char *id = json_string(json_member(at, "SubnetId"));
 
 		if (!subnet || (id && strcmp(id, subnet) == 0))

@@ -33,7 +33,7 @@ static void split(const char *line, struct sdk3_words *words)
 	if (!reader_copy_text(line, words->text, sizeof(words->text)))
 		return;
 	for (const char *word = strtok_r(words->text, separators, &rest);
-	     word && words->count < WORDS_MAX; word = strtok_r(NULL, separators, &rest))
+	    word && words->count < WORDS_MAX; word = strtok_r(NULL, separators, &rest))
 		words->items[words->count++] = word;
 }
 

@@ -321,7 +321,7 @@ struct quota_cache {
 	struct regional_quotas {
 		const struct estate *region;
 		struct inventory_quotas quotas;
-	} * at;
+	} *at;
 	size_t count;
 };
 

@@ -123,7 +123,7 @@ static bool depends_on_guess(const struct step *step, const struct guess *guess)
 static bool differs_in(const struct step *step, const struct guess_scope *scope)
 {
 	for (const struct json *each = json_first(step->differences); each;
-	     each = json_next(each)) {
+	    each = json_next(each)) {
 		const char *path = json_text(each, "path");
 
 		if (scope->file && strcmp(path, "file") == 0)

@@ -74,7 +74,7 @@ static bool lists_diverged_key(const struct parity_comparison *comparison, const
 	static const char prefix[] = "[lhprobe-";
 
 	for (const struct json *each = json_first(step->differences); each;
-	     each = json_next(each)) {
+	    each = json_next(each)) {
 		const char *name = strstr(json_text(each, "path"), prefix), *end;
 
 		if (!name)

@@ -68,7 +68,7 @@ void covers_find(struct pool *pool, const struct bytes *places, const char *cons
 	for (const char *at = NULL; (at = sandbox_next_place(places, SANDBOX_ESTATE, at)) != NULL;)
 		add_cover(&search, at, TRIAL_ESTATE);
 	for (const char *at = NULL;
-	     (at = sandbox_next_place(places, SANDBOX_CLIENT, at)) != NULL;) {
+	    (at = sandbox_next_place(places, SANDBOX_CLIENT, at)) != NULL;) {
 		add_cover(&search, pool_format(pool, "%s/etc", at), TRIAL_ESTATE "/client/etc");
 		add_cover(&search, pool_format(pool, "%s/run", at), TRIAL_ESTATE "/client/run");
 	}

@@ -80,7 +80,7 @@ void translate_print_page(const struct old_grammar *grammar, struct bytes *out)
 	bytes_append_text(out, "\n## Option values\n\n| Category | Client SDK 3 value and "
 			       "cloudhsm-cli value |\n| --- | --- |\n");
 	for (const struct value_table *value_table = translate_value_tables; value_table->name;
-	     value_table++) {
+	    value_table++) {
 		if (value_table->title)
 			append_value_table(value_table, out);
 	}

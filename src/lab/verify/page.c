@@ -42,7 +42,7 @@ PRINTF_LIKE(2, 3) static void say_quoting(struct page *page, const char *format,
 	begin_sentence(page);
 	va_start(values, format);
 	for (const char *mark; (mark = strstr(format, "%s")) != NULL;
-	     format = mark + strlen("%s")) {
+	    format = mark + strlen("%s")) {
 		page_say(page, "%.*s", (int)(mark - format), format);
 		page_quote(page, va_arg(values, const char *));
 	}

@@ -317,7 +317,7 @@ void pg_disconnect(struct pg_db *db)
 	db->base.slot = 0;
 	pg_queue_clear(db);
 	for (struct pg_statement *statement = db->statements; statement;
-	     statement = statement->next)
+	    statement = statement->next)
 		statement->is_prepared = false;
 	pg_head_invalidate(db);
 }

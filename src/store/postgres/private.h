@@ -180,18 +180,9 @@ static inline struct pg_db *pg_of(struct db *handle)
  * The following macros build the driver's internal queries and their parameters. The SQL must be a
  * static string, because its address is the key in the prepared statement cache.
  */
-#define INTEGER(value)                                                                             \
-	{                                                                                          \
-		DB_INTEGER, (value)                                                                \
-	}
-#define TEXT(value)                                                                                \
-	{                                                                                          \
-		DB_TEXT, 0, (value), strlen(value)                                                 \
-	}
-#define BLOB(data, len)                                                                            \
-	{                                                                                          \
-		DB_BLOB, 0, (len) > 0 ? (const void *)(data) : "", (len)                           \
-	}
+#define INTEGER(value) {DB_INTEGER, (value)}
+#define TEXT(value) {DB_TEXT, 0, (value), strlen(value)}
+#define BLOB(data, len) {DB_BLOB, 0, (len) > 0 ? (const void *)(data) : "", (len)}
 #define PLAIN(sql) (&(const struct db_query){.text = (sql)})
 #define QUERY(sql, count, ...) (&(const struct db_query){(sql), 0, (count), {__VA_ARGS__}})
 

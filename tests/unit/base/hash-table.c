@@ -33,7 +33,7 @@ static size_t count_found(uint64_t hash)
 	size_t count = 0;
 
 	for (struct hash_link *at = hash_table_find(&table, hash); at;
-	     at = hash_table_find_next(at))
+	    at = hash_table_find_next(at))
 		count++;
 	return count;
 }

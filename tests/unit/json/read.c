@@ -34,10 +34,7 @@ static void refuse(const void *data, size_t len, const char *expected)
  * The same document in the encodings and layouts that editors, Windows, PowerShell, and jq produce.
  */
 #define PRINTED "{\"a\":[1.50,\"\xc3\xbc\"],\"b\":null}"
-#define SAVED(text)                                                                                \
-	{                                                                                          \
-		text, sizeof(text) - 1                                                             \
-	}
+#define SAVED(text) {text, sizeof(text) - 1}
 static const struct {
 	const char *data;
 	size_t len;

@@ -313,6 +313,6 @@ void rule_kms_key(struct checker *checker)
 		checker_note_limit(
 		    checker, "The inventory doesn't show which HSM key backs each KMS key.");
 	for (size_t i = 0; cluster->has_contents && has_hsms(cluster) && i < cluster->n_kms_keys;
-	     i++)
+	    i++)
 		examine_kms_key(checker, &cluster->kms_keys[i], reached);
 }

@@ -176,7 +176,7 @@ static const struct key_record *find_paired_key(
 		index_rsa_keys(checker);
 	for (size_t i = array_lower_bound(&modulus, checker->rsa_keys, checker->n_rsa_keys,
 		 sizeof(*checker->rsa_keys), compare_texts);
-	     i < checker->n_rsa_keys && strcmp(checker->rsa_keys[i].modulus, modulus) == 0; i++) {
+	    i < checker->n_rsa_keys && strcmp(checker->rsa_keys[i].modulus, modulus) == 0; i++) {
 		const struct key_record *paired = checker->rsa_keys[i].key;
 
 		if (paired->class != key->class && test(checker, paired))

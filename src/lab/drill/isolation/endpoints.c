@@ -129,7 +129,7 @@ static bool is_served(const struct setup *setup, unsigned first, unsigned count)
 	bool is_locked = false;
 
 	for (const char *at = NULL;
-	     !is_locked && (at = sandbox_next_place(places, SANDBOX_ESTATE, at)) != NULL;) {
+	    !is_locked && (at = sandbox_next_place(places, SANDBOX_ESTATE, at)) != NULL;) {
 		const int directory = open(at, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
 		if (directory < 0)

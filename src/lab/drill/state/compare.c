@@ -155,7 +155,7 @@ static void report_pair(
 	} else {
 		for (const char *a = bytes_text(&baseline->properties),
 				*b = bytes_text(&item->properties);
-		     *a || *b; a = state_next_property(a), b = state_next_property(b)) {
+		    *a || *b; a = state_next_property(a), b = state_next_property(b)) {
 			if (strcmp(a, b) != 0)
 				append_change(&c->detail, a, b);
 		}

@@ -207,7 +207,7 @@ static void find_inconsistency(struct state_item *copies, size_t count)
 	while (other > copies && compare_bytes(&other->exact, &copies->exact) == 0)
 		other--;
 	for (const char *a = bytes_text(&copies->exact), *b = bytes_text(&other->exact); *a || *b;
-	     a = state_next_property(a), b = state_next_property(b)) {
+	    a = state_next_property(a), b = state_next_property(b)) {
 		const char *name = *a ? a : b;
 
 		if (strcmp(a, b) != 0) {
@@ -231,8 +231,8 @@ size_t state_merge_hsms(struct state_reader *r, size_t from, size_t hsms)
 	qsort(items + from, state->n_items - from, sizeof(*items), by_identity);
 	for (size_t i = from, next; i < state->n_items; i = next) {
 		for (next = i + 1;
-		     next < state->n_items && compare_identities(&items[i], &items[next]) == 0;
-		     next++) {
+		    next < state->n_items && compare_identities(&items[i], &items[next]) == 0;
+		    next++) {
 			items[i].holders += items[next].holders;
 			items[i].is_unusable |= items[next].is_unusable;
 		}

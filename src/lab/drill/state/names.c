@@ -89,7 +89,7 @@ static void measure_common_parts(const char *name, const char *other, size_t *be
 	while (name[from] != '\0' && name[from] == other[from])
 		from++;
 	for (size_t rest = strlen(other);
-	     to > from && rest > from && name[to - 1] == other[rest - 1]; rest--)
+	    to > from && rest > from && name[to - 1] == other[rest - 1]; rest--)
 		to--;
 	from = word_start(name, from);
 	while (from > 1 && isdigit((unsigned char)name[word_start(name, from - 1)]))

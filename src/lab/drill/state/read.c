@@ -227,7 +227,7 @@ static int add_contents(
 		const struct merged_key *key = &merged.keys[i];
 
 		for (size_t j = key->first; rc == 0 && j < (key->differs ? n_hsms : key->first + 1);
-		     j++)
+		    j++)
 			rc = add_key(r, cluster, &hsms[j], key);
 	}
 	state_merge_hsms(r, from, n_hsms);
@@ -247,7 +247,7 @@ static int add_cluster_id(struct state_reader *r, const struct cluster_row *row)
 	 */
 	state_add_value(r, row->cluster_id, NO_MATERIAL);
 	for (size_t i = 0; !r->state->pool.failed && row->state != CLUSTER_DELETED && i < count;
-	     i++) {
+	    i++) {
 		if (strcmp(tags[i].key, "Name") == 0 && tags[i].value[0] != '\0')
 			r->state->values->name =
 			    pool_format(&r->state->pool, "cluster %s", tags[i].value);

@@ -113,7 +113,7 @@ static void find(const struct index *index, const char *text, const char *user,
 
 	for (; low < index->count && matches->count < PLAN_TAKEN_MAX &&
 	       by_text_and_user(&wanted, &index->entries[low]) == 0;
-	     low++) {
+	    low++) {
 		if (index->entries[low].key != key)
 			add_match(matches, index->entries[low].key->record->reference);
 	}

@@ -226,7 +226,7 @@ void plan_pair_public_keys(struct planner *planner)
 		for (size_t j = first; asymmetric_keys[i]->record->class == KEY_CLASS_PUBLIC &&
 				       asymmetric_keys[j]->record->class == KEY_CLASS_PRIVATE &&
 				       asymmetric_keys[i]->private_key == 0;
-		     j++)
+		    j++)
 			follow_private_key(planner, asymmetric_keys[i], asymmetric_keys[j]);
 	}
 	planner->plan->pool.failed |= planner->scratch.failed;

@@ -132,7 +132,7 @@ JSON_ROW(put_quorum, QUORUM_COLUMNS, const unsigned *values)
 
 #define EACH_PRESUMED                                                                              \
 	for (const struct setting_name *setting = plan_setting_names; setting->json_name;          \
-	     setting++)                                                                            \
+	    setting++)                                                                             \
 		if (endpoint->presumed & setting->shown)
 
 static const char *const fates[] = {

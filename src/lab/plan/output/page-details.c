@@ -43,7 +43,7 @@ static void put_actions(struct page *page, const struct plan *plan, bool optiona
 	const char *action, *last = NULL;
 
 	for (size_t at = 0; (action = plan_next_action(plan, optional, &at)) != NULL;
-	     last = action) {
+	    last = action) {
 		if (last && strncmp(action, last, strcspn(last, ":") + 1) == 0)
 			page_say(page, ", ");
 		else if (last)

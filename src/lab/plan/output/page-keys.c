@@ -205,7 +205,7 @@ static const char *name_group(
 	size_t count = 0, number = 0;
 
 	for (const struct plan_decision *at = plan->decisions;
-	     at < plan->decisions + plan->n_decisions; at++) {
+	    at < plan->decisions + plan->n_decisions; at++) {
 		count += at->n_keys > 0 && strcmp(method_name(at), method_name(group)) == 0;
 		number = at == group ? count : number;
 	}

@@ -43,7 +43,7 @@ static void note_unknown_settings(
 		return;
 	}
 	for (const struct setting_name *setting = plan_setting_names; setting->json_name;
-	     setting++) {
+	    setting++) {
 		if (endpoint->presumed & setting->shown)
 			name_list_add(&facts, setting->display_name);
 	}

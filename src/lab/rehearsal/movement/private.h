@@ -138,7 +138,7 @@ struct survey {
 		const struct key_copy *copy;
 		size_t key;
 		bool is_backed_up;
-	} * gone;
+	} *gone;
 	size_t n_gone;
 	/* True if a key from before the rehearsal was exported or cloned, and now exists nowhere.
 	 */

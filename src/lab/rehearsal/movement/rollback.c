@@ -74,7 +74,7 @@ static int find_gone_key(const struct search *search, const struct partition *ba
 		return 0;
 	rc = backup_has_key(backup, gone->copy->last, &gone->is_backed_up, err);
 	for (size_t i = 0; rc == 0 && !is_own && !gone->is_backed_up && i < gone->material->count;
-	     i++) {
+	    i++) {
 		const struct key_copy *copy = &gone->material->copies[i];
 
 		if (copy->site == search->owner &&

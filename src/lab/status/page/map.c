@@ -378,7 +378,7 @@ static void put_cluster_and_clones(
 	if (is_clone)
 		put_arrow(map, source_bottom > 0 ? source_bottom : top, box);
 	for (const struct status_cluster *at = cluster + 1;
-	     at < status->clusters + status->n_clusters; at++) {
+	    at < status->clusters + status->n_clusters; at++) {
 		if (source_of(status, at) != cluster || strcmp(at->region, cluster->region) != 0)
 			continue;
 		if (depth < map->layout->depth_max)

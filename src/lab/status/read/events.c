@@ -150,7 +150,7 @@ static int add_change(const struct status *status, struct audit_reader *reader,
 
 		for (size_t j = 0; rc == 0 && j < cluster->n_hsms &&
 				   strcmp(cluster->cluster_id, event.source) == 0;
-		     j++)
+		    j++)
 			rc = count_if_missed(
 			    reader->store, cluster->hsms[j].partition, rows, count, &event, err);
 	}

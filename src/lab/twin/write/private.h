@@ -17,7 +17,7 @@ struct twin_materials {
 		/* The public key as a SubjectPublicKeyInfo. Empty for a secret key. */
 		struct bytes public_key;
 		char *failure; /* Why the key couldn't be generated, or NULL on success. */
-	} * items;
+	} *items;
 	size_t count;
 };
 void twin_materials_done(struct twin_materials *materials);
