@@ -90,7 +90,7 @@ class GrantsTest(EndpointTest):
             key, _ = self.make(KeySpec=spec, KeyUsage=usage)
             self.grant(key, Operations=[*allowed, "CreateGrant", "RetireGrant", "DescribeKey"])
             for operation in set().union(*OPERATIONS.values()) - allowed:
-                self.invalid(f"{operation} is not valid", key, Operations=["DescribeKey", operation])
+                self.invalid(f"Operations [{operation}] are not supported", key, Operations=["DescribeKey", operation])
         self.invalid("only the CreateGrant", key, Operations=["CreateGrant"])
         self.invalid("at least one", key, Operations=[])
 
