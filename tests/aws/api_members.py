@@ -26,7 +26,7 @@ LOCKED_OUT = json.dumps({"Version": "2012-10-17", "Statement": [
 # Each entry maps a request parameter to a test value and a string. The response or error must contain the string only
 # when the test value is passed.
 KMS_PROBES = {
-    **dict.fromkeys(["KeyId", "TargetKeyId", "SourceKeyId", "DestinationKeyId"], (NO_KEY, "NotFoundException")),
+    **dict.fromkeys(["KeyId", "TargetKeyId", "DestinationKeyId"], (NO_KEY, "NotFoundException")),
     "XksKeyId": ("x", "must be EXTERNAL_KEY_STORE"),
     "XksProxyConnectivity": ("PUBLIC_ENDPOINT", "not simulate"),
     "XksProxyUriEndpoint": ("https://proxy.example.com", "not simulate"),
@@ -194,10 +194,11 @@ class KmsTest(ParametersCase):
         blob = self.probe("Encrypt", {**key, "Plaintext": b"text"}, self.opened("CiphertextBlob"),
                           Plaintext=(b"other", "b3RoZXI="), EncryptionContext=bound)["CiphertextBlob"]
         modifiers = ["IGNORE_CIPHERTEXT"], "DryRunOperation", {"DryRun": True, "CiphertextBlob": b"x"}
-        self.probe("Decrypt", {**key, "CiphertextBlob": blob}, EncryptionContext=bound, DryRunModifiers=modifiers)
+        self.probe("Decrypt", {**key, "CiphertextBlob": blob}, EncryptionContext=bound, DryRunModifiers=modifiers,
+                   KeyId=(NO_KEY, "IncorrectKey"))
         self.probe("ReEncrypt", {"CiphertextBlob": blob, "SourceKeyId": key["KeyId"], "DestinationKeyId": key["KeyId"]},
                    self.opened("CiphertextBlob"), SourceEncryptionContext=bound, DestinationEncryptionContext=bound,
-                   DryRunModifiers=modifiers)
+                   DryRunModifiers=modifiers, SourceKeyId=(NO_KEY, "IncorrectKey"))
 
     def data_keys(self):
         key, bound = self.key(), (CONTEXT, "InvalidCiphertext")
@@ -210,7 +211,7 @@ class KmsTest(ParametersCase):
                        NumberOfBytes=(9, "9 bytes"), KeySpec=("AES_128", "16 bytes", {"NumberOfBytes": None}))
             self.probe(f"GenerateDataKeyPair{blind}", {**key, "KeyPairSpec": "ECC_NIST_P256"},
                        self.opened("PrivateKeyCiphertextBlob"), EncryptionContext=bound,
-                       KeyPairSpec=("SM2", "not simulate"))
+                       KeyPairSpec=("ML_KEM_768", "not simulate"))
         self.probe("GenerateRandom", {"NumberOfBytes": 3}, NumberOfBytes=(1, "=="))
 
     def signatures(self):
