@@ -82,7 +82,8 @@ MALFORMED = [
     (policy(allow(Resource=None)), "Missing required field Resource"),
     (policy(allow(Action=[1])), "an invalid Action"),
     (policy(allow(NotAction="kms:Decrypt")), "its negation"),
-    (policy(allow(Condition={"StringIs": {"aws:username": "admin"}})), "an invalid Condition"),
+    *((policy(allow(Condition={operator: {"aws:username": "admin"}})), "an invalid Condition")
+      for operator in ("StringIs", "stringequals")),
     *((policy(allow(), allow(Principal=who)), NO_PRINCIPAL) for who in (None, {}, {"AWS": []})),
     *((policy(allow(), allow(Principal=who)), BAD_PRINCIPAL) for who in (
         IAM + "root", {"User": "admin"}, {"Service": "*"}, *({"AWS": name} for name in (
@@ -155,6 +156,11 @@ class PolicyTest(EndpointTest):
             self.refused("LimitExceededException", "Keys support only policies up to 32768 characters long in this "
                          "region. The supplied policy was 32769 characters long.", call,
                          Policy=json.dumps(document(room + 1), indent=8, ensure_ascii=False))
+
+    def test_a_missing_key_is_reported_before_an_invalid_policy_name(self):
+        for operation in "GetKeyPolicy", "PutKeyPolicy":
+            self.refused("NotFoundException", "does not exist", self.call, operation=operation, PolicyName="other",
+                         KeyId="mrk-" + "0" * 32, Policy=json.dumps(GOOD[0]))
 
     def test_an_assumed_role_needs_a_session(self):
         def naming(resource):
