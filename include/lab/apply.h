@@ -115,7 +115,7 @@ void lab_report_write_json(
  *
  * If an existing resource differs in a way that can't be changed, returns ERR_LAB before making any
  * change, except for adding HSMs to a cluster that had no reachable HSM. If a later step fails or
- * is interrupted, the earlier changes are kept and are listed in the report.
+ * is interrupted, the earlier changes are kept and are counted in the report.
  *
  * The caller must initialize 'report' and must free it, even after a failure.
  */

@@ -124,7 +124,7 @@ END_TEST
 static bool is_interrupted(void *context)
 {
 	(void)context;
-	return report.n_items >= 2;
+	return report.created >= 2;
 }
 
 START_TEST(after_an_interrupt_the_report_says_what_was_done)
@@ -134,7 +134,6 @@ START_TEST(after_an_interrupt_the_report_says_what_was_done)
 	ports.is_interrupted = is_interrupted;
 	ck_assert_int_eq(apply(whole), ERR_INTERRUPTED);
 	expect_totals(2, 0, 0);
-	ck_assert_uint_eq(report.n_items, 2);
 	ck_assert_uint_eq(report.n_clusters, 1);
 	ports.is_interrupted = NULL;
 	succeed(apply(whole));
