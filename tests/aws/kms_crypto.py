@@ -89,7 +89,7 @@ class CryptoTest(EndpointTest):
         answer = self.kms.decrypt(CiphertextBlob=blob, EncryptionContext={"b": "2", "a": "1"})
         self.assertEqual((b"text", arn), (answer["Plaintext"], answer["KeyId"]))
         decrypt = self.kms.decrypt
-        for context in ({"a": "1"}, {}, {"a": "12", "b": ""}):
+        for context in ({"a": "1"}, {}, {"a": "1b2"}):
             self.refused("InvalidCiphertextException", None, decrypt, CiphertextBlob=blob, EncryptionContext=context)
         for place in (0, 40, 60, len(blob) - 1):
             damaged = bytes(byte ^ (i == place) for i, byte in enumerate(blob))

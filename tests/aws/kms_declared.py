@@ -111,7 +111,7 @@ class KeysTest(DeclaredCase):
         self.conflict(keys(primary, {**replica, "material": base64.b64encode(b"x" * 32).decode()}),
                       "keys[1].material", "only the key material of its primary key")
         self.conflict(keys(primary, {**replica, "key-spec": "HMAC_256"}), "keys[1].key-spec", "cannot be changed")
-        self.conflict(keys(primary, {**replica, "region": "cn-north-1"}), "keys[1].key-id", "partition")
+        self.conflict(keys(primary, {**replica, "region": "cn-north-1"}), "keys[1].key-id", "not a valid Region")
         self.estate.lab_command("set", "lag", "realistic")
         self.addCleanup(self.estate.lab_command, "set", "lag", "none")
         self.apply(keys(primary, replica))

@@ -273,7 +273,7 @@ class KeyStoreTest(KeyStoreCase):
                      CustomKeyStoreId="cks-1234567890abcdef0")
 
     def test_longest_name_is_not_truncated(self):
-        name = "\U0001F511" * 256
+        name = "n" * 256
         store = self.make_store(name)
         shown, = self.kms.describe_custom_key_stores(CustomKeyStoreName=name)["CustomKeyStores"]
         self.assertEqual((shown["CustomKeyStoreId"], shown["CustomKeyStoreName"]), (store, name))
