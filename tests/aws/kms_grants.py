@@ -119,7 +119,7 @@ class GrantsTest(EndpointTest):
 
     def test_principal_must_be_valid(self):
         key, _ = self.make()
-        for good in ROLE, SERVICE, "111122223333", "arn:aws-cn:sts::444455556666:assumed-role/a/b":
+        for good in ROLE, SERVICE, "111122223333", "arn:aws:sts::444455556666:assumed-role/a/b":
             self.grant(key, GranteePrincipal=good, RetiringPrincipal=good)
         for bad in "alice", ARN + "key/a", "arn:aws:iam::111122223333:group/g":
             for member in "GranteePrincipal", "RetiringPrincipal":

@@ -74,6 +74,16 @@ class RegionTest(ArnCase):
         refusal = self.estate.run("localhsm", "kms", "put-key-policy", "--region", "us-gov-west-1", "--key-id", arn,
                                   "--policy", policy, env={"LOCALHSM_ERROR_DETAIL": "1"})
         self.assertRegex(refusal.stderr, r"(?s)MalformedPolicyDocumentException.*begin with 'arn:aws-us-gov:'")
+        role = f"arn:aws-us-gov:iam::{FIRST}:role/app"
+        foreign = role.replace("aws-us-gov", "aws")
+        self.refused("InvalidArnException", foreign, kms.create_grant, KeyId=arn, Operations=["Decrypt"],
+                     GranteePrincipal=role, RetiringPrincipal=foreign)
+        refusal = self.estate.run("localhsm", "kms", "create-grant", "--region", "us-gov-west-1", "--key-id", arn,
+                                  "--grantee-principal", foreign, "--operations", "Decrypt",
+                                  env={"LOCALHSM_ERROR_DETAIL": "1"})
+        self.assertRegex(refusal.stderr, r"(?s)InvalidArnException.*such as arn:aws-us-gov:iam::")
+        kms.create_grant(KeyId=arn, Operations=["Decrypt"], GranteePrincipal=role)
+        self.assertEqual([role], [grant["GranteePrincipal"] for grant in kms.list_grants(KeyId=arn)["Grants"]])
         self.assertEqual(f"arn:aws-us-gov:iam::{FIRST}:user/admin",
                          self.client("sts", "us-gov-west-1").get_caller_identity()["Arn"])
         classic = self.client("cloudhsm", "us-gov-west-1")
