@@ -235,9 +235,13 @@ class ErrorsTest(EndpointTest):
         cases += [("CreateKey", {"Tags": [{"TagKey": "*", "TagValue": ""}]}, "TagException", "Invalid tag")]
         for operation, members, name, text in cases:
             self.refused(name, text, self.call, operation=operation, **members)
+        signer = self.new("ECC_NIST_EDWARDS25519", "SIGN_VERIFY")
         self.refused("ValidationException", "Digest is invalid length for algorithm ED25519_PH_SHA_512.", self.kms.sign,
-                     KeyId=self.new("ECC_NIST_EDWARDS25519", "SIGN_VERIFY"), Message=b"m", MessageType="DIGEST",
-                     SigningAlgorithm="ED25519_PH_SHA_512")
+                     KeyId=signer, Message=b"m", MessageType="DIGEST", SigningAlgorithm="ED25519_PH_SHA_512")
+        refusal = self.estate.run("localhsm", "kms", "sign", "--key-id", signer, "--message", "bQ==", "--message-type",
+                                  "DIGEST", "--signing-algorithm", "ED25519_PH_SHA_512",
+                                  env={"LOCALHSM_ERROR_DETAIL": "1"})
+        self.assertIn("Pass a digest of 64 bytes. The message has 1 byte.", refusal.stderr)
         self.refused("InvalidArnException", "ARN is not valid: arn:aws:iam::111122223333:a",
                      self.kms.list_retirable_grants, RetiringPrincipal="arn:aws:iam::111122223333:a")
         self.call("Encrypt", **context("v" * 8149))
