@@ -68,11 +68,12 @@ class SessionsTest(LabTest):
     def test_work_that_was_already_done_is_excused(self):
         unshare = SHARE.replace("share", "unshare")
         self.passes(session("logout", LOGIN_ADMIN, LOGIN_ADMIN, CREATE, CREATE,
-                            "user delete --username dave --role crypto-user", "logout",
+                            "user delete --username dave --role crypto-user", "logout", "logout",
                             LOGIN_ALICE, GENERATE, SHARE, SHARE, unshare, unshare, DELETE, DELETE))
 
     def test_similar_errors_that_leave_work_undone_are_not_excused(self):
         for lines, error in (((LOGIN_ADMIN, CREATE.replace("crypto-user", "admin"), CREATE), "'user create'"),
+                             ((LOGIN_ADMIN, "user delete --username alice --role admin"), "'user delete'"),
                              ((LOGIN_ADMIN, LOGIN_ALICE), "'login'"),
                              ((LOGIN_ALICE, SHARE), "'key share' .*\n.*matched 0 keys"),
                              ((LOGIN_ALICE, GENERATE, GENERATE, DELETE), "'key delete' .*\n.*matched 2 keys")):
@@ -100,6 +101,7 @@ class SessionsTest(LabTest):
         self.passes(session(KMU_LOGIN, "deleteKey -k 99", "logoutHSM", "logoutHSM", program="key_mgmt_util"))
         self.fails(session(login, f"changePswd CU carol {PASSWORD}", "y", "I", "I", "quit", program=CMU) +
                    " | tee log", "'changePswd'")
+        self.fails(session(login, "deleteUser CO alice", "I", "I", "quit", program=CMU), "'deleteUser'")
         self.passes(session(login, f"createUser CU alice {PASSWORD}", "y", "I", "I",
                             "deleteUser CU carol", "I", "I", "logoutHSM", "logoutHSM", "quit", program=CMU))
 
