@@ -570,7 +570,6 @@ ADVISED = [
     ("connect-hints.c", "may differ from the password on", "CREDENTIALS of a user with two passwords"),
     ("connect-hints.c", "also lists clusters", "MANY_CLUSTERS of which one is gone"),
     ("connect-hints.c", "--hsm-ca-cert", ("terminal/next_steps.py", "test_the_certificate_of_the_ca")),
-    ("cluster.c", "after it has been created", ("features/strict/leniencies.py", "after_its_creation_or_by_down")),
     ("coverage.c", "to see the cause and the repair", "KEY_NOT_SYNCHRONIZED on an HSM that lacks the owner"),
     ("create.c", "To simulate an existing one", ("features/strict/leniencies.py", "test_up_and_twin_work")),
     ("error.c", "uses logical replication", ("postgres/surroundings.py", "test_a_publication_that_is_newer")),

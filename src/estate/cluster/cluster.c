@@ -179,13 +179,10 @@ static int check_is_empty(struct estate *estate, const char *cluster_id, struct 
 static int check_state_allows_deletion(
     const struct estate *estate, const struct cluster_row *cluster, struct error *err)
 {
-	if (cluster->state == CLUSTER_DELETE_IN_PROGRESS)
+	if (cluster->state == CLUSTER_DELETE_IN_PROGRESS ||
+	    (cluster->state == CLUSTER_CREATE_IN_PROGRESS && !estate->whole->skips_lag))
 		return estate_refuse_state(cluster, err);
-	if (cluster->state != CLUSTER_CREATE_IN_PROGRESS || estate->whole->skips_lag)
-		return 0;
-	estate_refuse_state(cluster, err);
-	error_advise(err, "Delete the cluster after it has been created, or use 'localhsm down'.");
-	return ERR_API_INVALID_REQUEST;
+	return 0;
 }
 
 static int delete (

@@ -12,6 +12,9 @@ GENERATE = "key generate-symmetric aes --key-length-bytes 32 --label"
 NEW_KEY = f"cloudhsm-cli {GENERATE}"
 WRONG_LOGIN = LOGIN_ALICE.replace(PASSWORD, "Wrong-secret")
 AS_ADMIN = f"CLOUDHSM_ROLE=admin CLOUDHSM_PIN=admin:{PASSWORD}"
+ROTATE = "localhsm kms rotate-key-on-demand --key-id $(localhsm kms create-key | jq -r .KeyMetadata.KeyId)"
+CREATE_CLUSTER = ("cluster=$(localhsm cloudhsmv2 create-cluster --hsm-type hsm2m.medium --mode FIPS "
+                  "--subnet-ids subnet-0123abcd --query Cluster.ClusterId --output text)")
 CREATE_HSM = """
 cluster=$(localhsm cloudhsmv2 describe-clusters --query 'Clusters[0].ClusterId' --output text)
 localhsm cloudhsmv2 create-hsm --cluster-id "$cluster" --availability-zone us-east-1c
@@ -339,16 +342,23 @@ class ScriptsTest(LabTest):
         self.assertEqual("", self.summary(CREATE_HSM, "--lag", "none", *TEMPORARY))
 
     def test_a_missing_wait_is_explained_once(self):
-        said = self.summary("""
-            cluster=$(localhsm cloudhsmv2 create-cluster --hsm-type hsm2m.medium --mode FIPS \\
-                --subnet-ids subnet-0123abcd --query Cluster.ClusterId --output text)
-            localhsm cloudhsmv2 create-hsm --cluster-id "$cluster" --availability-zone us-east-1a""", "--fresh")
-        self.assertRegex(said, "Fix: .*is still being created")
-        self.assertEqual(1, said.count("is still being"), said)
+        describe = "localhsm cloudhsmv2 describe-clusters; "
+        create_hsm = 'localhsm cloudhsmv2 create-hsm --cluster-id "$cluster" --availability-zone us-east-1a'
+        # After two polls, the rejected call itself finishes the creation of the cluster.
+        for early in (create_hsm, describe * 2 + create_hsm,
+                      'localhsm cloudhsmv2 delete-cluster --cluster-id "$cluster"'):
+            said = self.summary(f"{ROTATE}\n{CREATE_CLUSTER}\n{early}", "--fresh")
+            self.assertRegex(said, "Fix: .*is still being created. To wait, repeat describe-clusters")
+            self.assertEqual(1, said.count("is still being"), said)
+
+    def test_a_wait_by_retrying_does_not_hide_a_later_missing_wait(self):
+        said = self.summary(f"""{CREATE_CLUSTER}
+            until localhsm cloudhsmv2 create-hsm --cluster-id "$cluster" --availability-zone us-east-1a; do :; done
+            """, "--fresh")
+        self.assertIn("In progress: CreateHsm", said)
 
     def test_only_a_pending_rotation_gets_the_hint_about_rotations(self):
-        rotate = "localhsm kms rotate-key-on-demand --key-id $(localhsm kms create-key | jq -r .KeyMetadata.KeyId)"
-        self.assertIn("get-key-rotation-status", self.summary(rotate, "--fresh"))
+        self.assertIn("get-key-rotation-status", self.summary(ROTATE, "--fresh"))
         self.assertNotIn("rotation", self.summary(CREATE_HSM, *TEMPORARY))
 
     def test_a_change_that_a_joining_hsm_missed_fails_the_run(self):
