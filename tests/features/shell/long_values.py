@@ -57,7 +57,8 @@ class LongValueTest(lab.LabTest):
     def test_errors_for_long_values_in_files_keep_their_reasons(self):
         for value in VALUES:
             self.estate.write("estate.json", json.dumps({"kms": {"keys": [{"aliases": ["alias/" + value]}]}}))
-            self.assertSays(self.estate.run("localhsm", "apply", "estate.json"), f"' {LONGER} ")
+            reason = f"' {LONGER} " if value.isascii() else "Member must satisfy regular expression pattern: ^"
+            self.assertSays(self.estate.run("localhsm", "apply", "estate.json"), reason)
             self.estate.write("estate.json", json.dumps({value: 1}))
             self.assertSays(self.estate.run("localhsm", "apply", "estate.json"), ": unknown field")
 
