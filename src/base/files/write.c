@@ -191,9 +191,12 @@ static int open_draft(struct file_draft *draft, mode_t mode, const struct file_o
 	draft->is_in_place = draft->fd >= 0;
 	if (draft->is_in_place)
 		return 0;
-	/* Check write permission explicitly, because rename() would replace a read-only file. */
-	if (exists &&
-	    (access(draft->target, W_OK) != 0 || !can_be_replaced(draft->target, &status)))
+	/*
+	 * Check write permission explicitly, because rename() would replace a read-only file. For a
+	 * new file, the call tells a drill which path the unnamed temporary file is meant for.
+	 */
+	if ((access(draft->target, W_OK) != 0 && exists) ||
+	    (exists && !can_be_replaced(draft->target, &status)))
 		return -1;
 	return open_temporary(draft, exists ? &status : NULL, owner);
 }

@@ -17,7 +17,7 @@ static const struct call calls[] = {{"openat", OPENS, "dpf"}, {"open", OPENS, "p
     {"mknodat", CREATES, "dp"}, {"symlink", CREATES, "-p"}, {"symlinkat", CREATES, "-dp"},
     {"bind", CREATES, "-ps"}, {"unlink", REMOVES, "p"}, {"unlinkat", REMOVES, "dp"},
     {"rmdir", REMOVES, "p"}, {"link", LINKS, "pP"}, {"linkat", LINKS, "dpDP"},
-    {"rename", RENAMES, "pP"}, {"renameat", RENAMES, "dpDP"}, {"renameat2", RENAMES, "dpDP"},
+    {"rename", RENAMES, "pP"}, {"renameat", RENAMES, "dpDP"}, {"renameat2", RENAMES, "dpDPa"},
     {"chmod", SETS, "p"}, {"fchmod", SETS, "d"}, {"fchmodat", SETS, "dp"},
     {"fchmodat2", SETS, "dp-a"}, {"chown", SETS, "p"}, {"lchown", SETS_ON_LINK, "p"},
     {"fchown", SETS, "d"}, {"fchownat", SETS, "dp--a"}, {"utime", SETS, "p"}, {"utimes", SETS, "p"},

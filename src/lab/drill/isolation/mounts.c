@@ -98,7 +98,7 @@ static bool mount_overlay(const struct setup *setup, const char *sandbox, size_t
 	 * original. This also verifies that the file system supports the extended attributes that
 	 * overlays need.
 	 */
-	if (setxattr(copy, "user.overlay.opaque", "y", 1, 0) != 0)
+	if (setxattr(copy, OVERLAY_OPAQUE, "y", 1, 0) != 0)
 		return false;
 	return (mkdir(work, 0700) == 0 || errno == EEXIST) && mount_layers(directory, upper, work);
 }
