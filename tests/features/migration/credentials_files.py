@@ -60,6 +60,11 @@ class CredentialsFileTest(LabTest):
                 self.assertNotEqual(result.status, 0)
                 self.assertRegex(result.stdout + result.stderr,
                                  f"line {line}\\b.* is not valid UTF-8" if names_line else "is not valid UTF-8")
+        for text in TEXT, TEXT.partition("\n")[2].lstrip() * 2:
+            with self.subTest("CR line endings", text=text):
+                result = self.read(command, text.replace("\n", "").encode())
+                self.assertNotEqual(result.status, 0)
+                self.assertIn("contains a carriage return", result.stdout + result.stderr)
         self.assertEqual(self.failed_logins(), 0)
 
     def test_collect(self):
