@@ -221,7 +221,9 @@ class SettingsTest(Case):
         self.plan_it(other)
         # Afterward, no admin could show that guest owns no keys.
         self.plan_it(other, *self.assertStops("can't log in to the destination"))
-        digest = re.search(r"--approve (\w+)", self.migrate("--preflight").stdout)[1]
+        terms = self.migrate("--preflight").stdout
+        self.assertRegex(terms, "Manual step +have these users set up MFA .*: admin\n")
+        digest = re.search(r"--approve (\w+)", terms)[1]
         self.assertIn("'user change-mfa token-sign'", self.migrate("--approve", digest, status=1).stdout)
         self.set_up_mfa(other)
         self.verify(self.migrate("--approve", digest))
