@@ -21,6 +21,8 @@ def find_unmigrated_keys(check: SourceCheck) -> list[PlannedKey]:
         if (reference in check.replaced or drift and drift.is_deleted
                 or check.plan.looks_temporary(current or planned.key)):
             return False
+        if reference in check.not_in_twin:  # The real source has the key, and only a clone can receive it.
+            return not check.plan.kind.endswith("clone")
         return bool(current or (owner in check.unlisted_users if owner else check.unlisted_users))
 
     return [planned for planned in check.plan.keys.values()

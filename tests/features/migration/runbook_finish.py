@@ -128,6 +128,25 @@ class UnlistedUserTest(Case):
         self.assertFinishesWith(self.assertStops("can't log in to the source", "--allow-missing-passwords"),
                                 "--leave-user bob", "--allow-missing-passwords")
 
+    def test_a_rehearsal_does_not_miss_a_key_that_the_twin_never_had(self):
+        self.start("hsm1.medium")
+        self.add_user(self.source, "bob", "theirs")
+        original, options = self.estate, (*self.collect(), "--leave-user", "bob", "--runbook", "book")
+        for destination in KMS, ("--to", "cluster", "--region", "us-east-1"), ("--to", "cluster"):
+            with self.subTest(destination):
+                original.lab_command("plan", *destination, *options)
+                self.make_estate(directory=original.path("lists"))
+                if destination == KMS:  # The real migration would leave the key behind.
+                    self.assertEqual(self.assertStops("exist only on the source")[0], "--leave-key")
+                    continue
+                self.migrate("--preflight")
+                output = self.migrate()
+                self.assertRegex(output.stdout, r'(?s)1 key was excluded.*twin doesn.t have these keys.*"theirs"')
+                self.assertIn("The twin doesn't have this key", str(self.verify(output)))
+        self.estate = original
+        self.ask(self.source, "bob", "key", "delete", "--filter", "attr.label=theirs")
+        self.assertIn('"theirs" no longer exists', self.migrate("--preflight", status=1).stdout)
+
     def test_a_public_key_does_not_show_that_an_admin_sees_other_keys(self):
         self.start()
         self.add_user(self.source, "bob")
