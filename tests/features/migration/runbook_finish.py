@@ -147,6 +147,17 @@ class UnlistedUserTest(Case):
         self.ask(self.source, "bob", "key", "delete", "--filter", "attr.label=theirs")
         self.assertIn('"theirs" no longer exists', self.migrate("--preflight", status=1).stdout)
 
+    def test_a_clone_names_the_public_key_of_an_excluded_user(self):
+        self.start()
+        self.add_user(self.source, "bob")
+        self.ask(self.source, "bob", "key", "generate-asymmetric-pair", "ec", "--curve", "secp256r1", "--public-label",
+                 "public", "--private-label", "signer")
+        self.plan_it("--to", "cluster", "--region", "us-east-1", *self.collect(), "--leave-user", "bob", "--leave-key",
+                     "signer")
+        advice = re.search("append (--leave-key .*)", self.migrate("--preflight", status=1).stdout)[1]
+        self.plan_it(*self.options, *advice.split())
+        self.migrate("--preflight")
+
     def test_a_public_key_does_not_show_that_an_admin_sees_other_keys(self):
         self.start()
         self.add_user(self.source, "bob")
