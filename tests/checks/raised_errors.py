@@ -11,11 +11,11 @@ import os
 import re
 import sys
 
-import lint
 import tree
 
 # These errors may go untested, because their tests need root or an OpenSSL version without ML-DSA.
 OPTIONAL = {"ACCESS", "LIBRARY", "SUDO_DROPPED"}
+SKIPPED = 77
 OF_SHARING = re.compile(r"DATABASE(_\w+)?|SHARE")
 
 
@@ -23,7 +23,7 @@ def main(build):
     record = os.path.join(build, "raised-errors")
     if not {"complete", "complete-thorough"} <= set(os.listdir(record) if os.path.isdir(record) else []):
         print("it needs a whole run of `sh scripts/test gcc thorough` first")
-        return lint.SKIPPED
+        return SKIPPED
     names = set(re.findall(r"^(?:ERROR|GUESS)\(\d+, (\w+),", tree.read("include/base/errors.def"), re.M))
     assert OPTIONAL <= names
     if not os.path.exists(os.path.join(record, "complete-postgres")):
