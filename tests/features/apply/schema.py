@@ -467,7 +467,7 @@ class DeclaredTest(LabTest):
         keys = estate.ask("key", "list", "--cluster-id", ids[0], as_user=lab.ALICE)
         self.assertEqual(keys["total_key_count"], 5)
 
-    def test_clones_share_what_both_declare(self):
+    def test_a_clone_differs_only_in_what_it_declares_itself(self):
         estate = self.lab.estate("declared")
         clusters = estate.lab_command("apply", "estate.json").data["clusters"]
         data = estate.lab_verdict("compare", "--source-cluster-id", clusters[0]["cluster-id"],
@@ -475,9 +475,7 @@ class DeclaredTest(LabTest):
         self.assertTrue(data["clones"])
         told = {(difference["kind"], difference.get("label", difference["name"]))
                 for difference in data["differences"]}
-        self.assertEqual(told, {("user", "officer"), ("user", "carol"), ("key", "seed"),
-                                ("key", "sign-pub"), ("key", "sign-priv"), ("key", "wrapping"),
-                                ("key", "unwrapping")})
+        self.assertEqual(told, {("user", "carol"), ("key", "seed")})
 
 
 if __name__ == "__main__":
