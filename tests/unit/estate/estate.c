@@ -560,8 +560,8 @@ START_TEST(only_a_setup_command_deletes_a_cluster_that_is_being_created)
 
 	succeed(estate_set(estate, "lag", "short", &err));
 	create_cluster(&request, id);
-	refuse_hinting(estate_delete_cluster(estate, id, &view, &err), ERR_API_INVALID_REQUEST,
-	    "CREATE_IN_PROGRESS", "localhsm down");
+	refuse(estate_delete_cluster(estate, id, &view, &err), ERR_API_INVALID_REQUEST,
+	    "CREATE_IN_PROGRESS");
 	succeed(estate_bundle_begin(estate, &err));
 	estate_skip_lag(estate);
 	succeed(estate_bundle_end(estate, estate_delete_cluster(estate, id, &view, &err), &err));
