@@ -62,8 +62,9 @@ class Provided:
     def __init__(self, groups):
         listed = subprocess.check_output(["sh", os.path.join(ROOT, "scripts", "deps"), "--list", *groups], text=True)
         packages, names = installed(), set()
-        self.files = set()
+        self.files, self.declared = set(), set()
         for name, *probe in map(str.split, listed.splitlines()):
+            self.declared.add(name)
             names.update([name] if name in packages else self.substitutes(probe))
         self.files.update(map(canonical, dpkg_query("--listfiles", *closure(names, packages))))
         self.programs = {os.path.basename(path) for path in self.files if re.search(r"/s?bin/[^/]+$", path)}

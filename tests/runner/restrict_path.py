@@ -44,7 +44,7 @@ def fill(directory, provided):
     words = {word for _, text in packages.test_sources() for word in re.findall(r"\w[\w.+-]*", text)}
     for name, path in programs_on_path().items():
         place = os.path.join(directory, name)
-        if name == "node":
+        if name == "node" and "nodejs" in provided.declared:
             os.symlink(newest_node(), place)
         elif name in OPTIONAL or provided.has_program(name):
             os.symlink(path, place)

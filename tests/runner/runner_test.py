@@ -135,8 +135,9 @@ class UndeclaredTest(unittest.TestCase):
                 program.parent.mkdir()
                 program.write_text(f"#!/bin/sh\necho {program.parent.name}\n", encoding="utf-8")
                 program.chmod(0o755)
+            provided = unittest.mock.Mock(declared={"nodejs"})
             with unittest.mock.patch.dict(os.environ, PATH=":".join(str(program.parent) for program in programs)):
-                restrict_path.fill(top, self.provided)
+                restrict_path.fill(top, provided)
             self.assertEqual(programs[1], pathlib.Path(top, "node").readlink())
 
     def test_dependencies_that_bypass_path_are_detected(self):

@@ -56,7 +56,8 @@ def main():
     if not shutil.which("dpkg-query"):
         print("this system has no Debian packages")
         return SKIPPED
-    if (stubs := os.environ.get("LOCALHSM_TEST_STUBS")) and os.listdir(stubs):
+    # Node.js doesn't come from a package, so its absence hides no file list.
+    if (stubs := os.environ.get("LOCALHSM_TEST_STUBS")) and set(os.listdir(stubs)) - {"node", "unavailable-nodejs"}:
         print("it needs the file list of every package, and a package is unavailable")
         return SKIPPED
     return "\n".join(faults(dict(packages.test_sources()), packages.Provided(["build", "test"]))) or 0
