@@ -1,11 +1,14 @@
 #!/usr/bin/env python3
 """Tests the commands that need the endpoint or PostgreSQL, in a 'localhsm' program that was built without both.
+It also checks two properties of the ordinary build: which programs need libseccomp, and the fortification level.
 
 usage: omitted_parts.py PROGRAM
 """
 
+import json
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -63,6 +66,22 @@ class OmittedPartsTest(lab.LabTest):
     def test_doctor_only_warns_about_the_endpoint(self):
         self.estate.up("source")
         self.assertAsksFor("-Dendpoint=enabled", self.localhsm("doctor"), status=0)
+
+
+class OrdinaryBuildTest(lab.LabTest):
+    def test_only_localhsm_needs_libseccomp(self):
+        for name in set(lab.PROGRAMS) - {"localhsm"}:
+            self.assertFalse(b"libseccomp.so" in pathlib.Path(self.lab.program(name)).read_bytes(), name)
+
+    def test_an_optimized_build_has_fortification_level_3(self):
+        def read(name):
+            return json.loads(pathlib.Path(lab.BUILD, name).read_bytes())
+
+        options = {option["name"]: option["value"] for option in read("meson-info/intro-buildoptions.json")}
+        command = next(entry["command"] for entry in read("compile_commands.json") if "src/base/" in entry["file"])
+        if options["optimization"] not in ("2", "3") or options["c_args"] or "-fsanitize" in command:
+            self.skipTest("it needs an optimized build without sanitizers or extra compiler options")
+        self.assertEqual(["3"], re.findall(r"-D_FORTIFY_SOURCE=(\d)", command))
 
 
 if __name__ == "__main__":

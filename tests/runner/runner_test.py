@@ -217,6 +217,21 @@ class UnavailablePackageTest(unittest.TestCase):
                 self.assertIn(name, probe, f"add the programs and modules of {name} to stub_packages.CONTENTS")
 
 
+class FormatCheckTest(unittest.TestCase):
+    def test_a_missing_or_different_clang_format_fails_the_check(self):
+        with tempfile.TemporaryDirectory() as top:
+            def status():
+                command = [sys.executable, "-B", HERE / "../checks/lint.py", "clang-format", top, "cli/diagnose.c"]
+                return subprocess.run(command, env={"PATH": top}, capture_output=True, check=False).returncode
+
+            self.assertEqual(1, status())
+            program = pathlib.Path(top, "clang-format-22")
+            for version, expected in ("14.0.6", 1), ("23.1.0", 1), ("22.1.8", 0):
+                program.write_text(f'#!/bin/sh\n[ "$1" != --version ] || echo clang-format version {version}\n')
+                program.chmod(0o755)
+                self.assertEqual(expected, status(), version)
+
+
 class SummaryTest(unittest.TestCase):
     def summary(self, *results):
         members = ("name", "result", "stdout", "duration")

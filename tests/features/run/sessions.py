@@ -1,7 +1,11 @@
 #!/usr/bin/env python3
 """Tests which failed commands of a script's piped session make 'localhsm run' fail."""
 
+import shlex
+import sys
+
 import lab
+import sanitizers
 from lab import LOGIN_ALICE, PASSWORD, LabTest
 
 LOGIN_ADMIN = f"login --username admin --role admin --password {PASSWORD}"
@@ -45,6 +49,16 @@ class SessionsTest(LabTest):
             self.fails(f"{FAILING} {ending}", UNKNOWN_USER)
         self.fails(FAILING, UNKNOWN_USER, "--guess", "SESSION_ANSWERS")
         self.assertEqual(0, self.start(FAILING, "--fail-on", "never").status)
+
+    def test_it_does_not_matter_how_the_script_starts_the_session(self):
+        program = self.lab.program("cloudhsm-cli")
+        self.estate.write("lines", f"{LOGIN_ADMIN}\n{CHANGE}\n")
+        from_python = "import subprocess, sys; subprocess.run(sys.argv[1:], input=open('lines').read(), text=True)"
+        self.fails(shlex.join([sys.executable, "-Ic", from_python, program, "interactive"]), UNKNOWN_USER)
+        # Without its environment, a session can report errors only if the estate is temporary, as with --strict.
+        cleared = ["env", "-i", *sanitizers.assignments(sanitizers.inherited()), program, "interactive"]
+        self.fails(f"{shlex.join(cleared)} <lines", UNKNOWN_USER, "--strict")
+        self.fails(f"exec >log; cloudhsm-cli interactive <<END\n{LOGIN_ADMIN}\n{CHANGE}\nEND", UNKNOWN_USER)
 
     def test_the_output_of_run_can_go_through_tee(self):
         self.estate.write("script", FAILING)
