@@ -182,6 +182,11 @@ class VolumeTest(LabTest):
         for options in ("--listen 127.0.0.2 --port=4600", "--listen=127.0.0.1:4601"):
             self.wait_for(self.start(OWNER, f"exec localhsm serve {options}", {}))
 
+    def test_a_container_is_not_healthy_while_its_command_replaces_its_program(self):
+        # During execve(2), the kernel briefly shows an empty command line.
+        done = self.container("0:0", "data", "mount --bind /dev/null /proc/1/cmdline; health-check", check=False)
+        self.assertEqual((done.status, done.stderr), (1, "The container's command is still starting.\n"))
+
 
 if __name__ == "__main__":
     TRIAL = subprocess.run([*NAMESPACES, "--net", "true"], check=False, capture_output=True, encoding="utf-8")
