@@ -21,6 +21,12 @@ struct error;
  */
 MUST_CHECK int workspace_make(
     struct scratch *scratch, char *(*variable)(const char *name), struct error *err);
+/*
+ * Like workspace_make(), but prefers a parent that every user can enter, because the caller will
+ * open the directory to other users. On some systems, $TMPDIR is private to each user.
+ */
+MUST_CHECK int workspace_make_public(
+    struct scratch *scratch, char *(*variable)(const char *name), struct error *err);
 /* Deletes the temporary directories that this user's killed commands left behind. */
 void workspace_sweep(char *(*variable)(const char *name));
 /* Deletes the temporary directory and its contents, if it was created. Fails with ERR_RUN. */

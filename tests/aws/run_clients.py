@@ -199,6 +199,18 @@ class ClientsTest(EndpointTest):
                     self.assertEqual(expected, done.stdout, done)
                     self.assertEqual(mode == "ro", "Cannot write the endpoint table" in done.stderr, done)
 
+    def test_print_env_avoids_a_temporary_directory_that_other_users_cannot_enter(self):
+        settings = self.estate.lab_command("serve", "--print-env").stdout
+        script = 'eval "$SETTINGS"; rm "$AWS_DATA_PATH/endpoints.json"; rmdir "$AWS_DATA_PATH"; echo "$AWS_DATA_PATH"'
+        with tempfile.TemporaryDirectory(dir="/tmp") as parent:
+            own = os.path.join(parent, "my files")
+            os.mkdir(own, 0o755)
+            for shell in filter(shutil.which, ("bash", "dash", "zsh")):
+                for mode, expected in (0o700, "/tmp"), (0o711, own):
+                    os.chmod(parent, mode)
+                    done = self.estate.run(shell, "-euc", script, env={"SETTINGS": settings, "TMPDIR": own}, check=True)
+                    self.assertEqual(expected, os.path.dirname(done.stdout), done)
+
     def test_region_can_replace_the_profile(self):
         self.estate.write("session.py", "import boto3; s = boto3.Session(); "
                                         "print(s.profile_name, s.region_name, s.get_credentials().method)")

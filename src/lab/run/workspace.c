@@ -42,19 +42,50 @@ void workspace_sweep(char *(*variable)(const char *name))
 	}
 }
 
-int workspace_make(struct scratch *scratch, char *(*variable)(const char *name), struct error *err)
+/* Returns true if every user can enter the directory 'base', which must be a resolved path. */
+static bool is_open_to_all(const char *base)
+{
+	char path[PATH_MAX];
+	struct stat status;
+
+	(void)snprintf(path, sizeof(path), "%s", base);
+	for (char *slash; (slash = strrchr(path, '/')) != NULL; *slash = '\0') {
+		if (stat(path, &status) != 0 || !(status.st_mode & S_IXOTH))
+			return false;
+	}
+	return true;
+}
+
+static bool make_in_first_place(
+    struct scratch *scratch, char *(*variable)(const char *name), bool must_be_open)
 {
 	const char *const places[] = {PLACES(variable)};
 	char base[PATH_MAX];
 
 	for (size_t i = 0; i < ARRAY_LENGTH(places); i++) {
 		if (places[i] && realpath(places[i], base) && is_suitable(base) &&
+		    (!must_be_open || is_open_to_all(base)) &&
 		    scratch_make(scratch, &scratch_workspaces, base, NULL))
-			return 0;
+			return true;
 	}
+	return false;
+}
+
+int workspace_make(struct scratch *scratch, char *(*variable)(const char *name), struct error *err)
+{
+	if (make_in_first_place(scratch, variable, false))
+		return 0;
 	return error_raise(err, ERR_RUN,
 	    "Cannot create a temporary directory. Set TMPDIR to a writable directory on a file "
 	    "system that isn't mounted with noexec");
+}
+
+int workspace_make_public(
+    struct scratch *scratch, char *(*variable)(const char *name), struct error *err)
+{
+	if (make_in_first_place(scratch, variable, true))
+		return 0;
+	return workspace_make(scratch, variable, err);
 }
 
 int workspace_remove(struct scratch *scratch, struct error *err)
