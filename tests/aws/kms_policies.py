@@ -4,6 +4,8 @@
 import json
 import unittest
 
+import namespaces
+import sharing
 from endpoint_case import ARN, EndpointTest
 
 ACCOUNT = "111122223333"
@@ -178,6 +180,16 @@ class PolicyTest(EndpointTest):
         key, _ = self.make(Policy=json.dumps(policy(allow(Principal={"AWS": names}))))
         self.assertEqual([policy(allow(Principal={"AWS": order})) for order in (names[::-1], names)],
                          [json.loads(self.call("GetKeyPolicy", KeyId=key)["Policy"]) for _ in range(2)])
+
+    @sharing.local_only("a read-only mount doesn't affect the database")
+    def test_a_read_only_estate_returns_the_principals_in_their_stored_order(self):
+        if "root" not in namespaces.WITH_MOUNTS:
+            self.skipTest("user namespaces cannot be created here")
+        estate, stored = self.lab.estate("none"), policy(allow(Principal={"AWS": [IAM + "root", IAM + "role/app"]}))
+        key = estate.lab_command("kms", "create-key", "--policy", json.dumps(stored)).answer["KeyMetadata"]["KeyId"]
+        result = estate.run(*namespaces.AS_ROOT, "--mount", "sh", "-ec", 'mount --bind -o ro "$0" "$0"; exec "$@"',
+                            estate.home, "localhsm", "kms", "get-key-policy", "--key-id", key, check=True)
+        self.assertEqual(stored, json.loads(result.answer["Policy"]))
 
     def test_the_default_policy_can_be_put_again(self):
         self.calls("on")

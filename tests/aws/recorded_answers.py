@@ -8,6 +8,8 @@ import json
 import time
 import unittest
 
+from botocore.exceptions import ClientError
+
 import lab
 from endpoint_case import ARN, EndpointTest
 
@@ -100,6 +102,11 @@ class ValidationTest(AnswerCase):
             self.fails(INVALID, text, "CreateKey", **members)
         self.fails("CustomKeyStoreNotFoundException", NO_STORE, "CreateKey", **store, **external)
 
+    def test_the_message_for_an_unsuitable_key_usage_has_no_final_period(self):
+        for usage in "ENCRYPT_DECRYPT", "GENERATE_VERIFY_MAC":
+            with self.assertRaisesRegex(ClientError, f"KeyUsage {usage} is not compatible with KeySpec ECC_NIST_P256$"):
+                self.kms.create_key(KeySpec="ECC_NIST_P256", KeyUsage=usage)
+
     def test_only_the_wrong_part_of_an_arn_is_named(self):
         for name, part in (f"arn:aws:iam::{ACCOUNT}:root", "iam"), (ARN.replace("aws", "aws-cn") + "key/a", "aws-cn"):
             self.fails("NotFoundException", "Invalid arn " + part, "DescribeKey", KeyId=name)
@@ -163,6 +170,10 @@ class KeyTest(AnswerCase):
                    GranteePrincipal=f"arn:aws:sts::{ACCOUNT}:assumed-role/app")
         for operation in "RevokeGrant", "RetireGrant":
             self.fails("InvalidGrantIdException", "64 hexadecimal", operation, KeyId=self.arn, GrantId="grant")
+
+    def test_grants_can_be_listed_for_a_principal_that_a_new_grant_cannot_have(self):
+        for principal in f"arn:aws:sts::{ACCOUNT}:assumed-role/app", f"arn:aws-cn:iam::{ACCOUNT}:role/app":
+            self.assertEqual([], self.call("ListRetirableGrants", RetiringPrincipal=principal)["Grants"])
 
     def test_specs_that_depend_on_the_region_or_on_openssl(self):
         self.fails(UNSUPPORTED, "KeySpec SM2 is not supported in this Region", "CreateKey", KeySpec="SM2")

@@ -82,6 +82,13 @@ class ShortLagTest(ClusterCase):
         states = poll(lambda: self.call("DescribeKey", "eu-west-1", KeyId=key)["KeyMetadata"]["KeyState"])
         self.assertEqual(("Creating", "Enabled"), (states[0], states[-1]))
 
+    def test_polls_by_alias_finish_a_replica(self):
+        key, _ = self.make(MultiRegion=True)
+        self.kms.replicate_key(KeyId=key, ReplicaRegion="eu-west-1")
+        self.call("CreateAlias", "eu-west-1", AliasName="alias/polled", TargetKeyId=key)
+        states = poll(lambda: self.call("DescribeKey", "eu-west-1", KeyId="alias/polled")["KeyMetadata"]["KeyState"])
+        self.assertEqual("Enabled", states[-1])
+
     def test_strict_mode_avoids_the_lowest_addresses_except_in_setup_commands(self):
         self.estate.lab_command("set", "strict", "on")
         self.addCleanup(self.estate.lab_command, "set", "strict", "off")

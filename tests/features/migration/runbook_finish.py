@@ -228,6 +228,7 @@ class SettingsTest(Case):
         self.plan_it(self.up("hsm1.medium"))
         self.assertNotIn("--service cluster", (self.book / "plan.json").read_text())
         self.assertFinishesWith(self.assertStops("doesn't support it"), "--leave-setting mtls")
+        self.assertNotIn("'cluster' service to", self.migrate("--preflight").stdout)
 
     def test_a_quorum_value_that_is_lowered_after_planning_is_still_required(self):
         self.add_approvers("second", "third")
@@ -257,6 +258,16 @@ class SettingsTest(Case):
         self.assertIn("'user change-mfa token-sign'", self.migrate("--approve", digest, status=1).stdout)
         self.set_up_mfa(other)
         self.verify(self.migrate("--approve", digest))
+
+    def test_mfa_does_not_confirm_an_admin_who_never_logged_in(self):
+        other = self.up()
+        self.add_admin(self.source, "second")
+        self.add_admin(other, "second")
+        self.credentials += f"admin second:{PASSWORD}\n"
+        self.set_up_mfa(other)
+        self.plan_it(other)
+        self.migrate()
+        self.assertEqual(re.findall(r"(\w+) \(admin\): UNCONFIRMED", self.migrate("--preflight").stdout), ["admin"])
 
 
 class RollbackTest(Case):

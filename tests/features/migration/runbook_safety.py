@@ -407,8 +407,9 @@ class ProtectedTest(RunbookTest):
                     member.data("quorum", "token-sign", "set-quorum-value", "--service", "user", "--value", "2")
         self.make_plan("--destination-cluster-id", other)
         self.credentials = self.credentials.replace(f"admin officer:{PASSWORD}\n", "")
-        self.assertIn("has MFA enabled",
-                      self.migrate("--signing-keys", "lists", "--approval-timeout", "0", status=1).stderr)
+        errors = self.migrate("--signing-keys", "lists", "--approval-timeout", "0", status=1).stderr
+        self.assertIn("has MFA enabled", errors)
+        self.assertNotIn("disable MFA", errors)
         output = self.migrate(status=1).stdout
         self.assertIn("admin has MFA on the source, but not on the destination", output)
         self.assertIn("officer is missing", output)

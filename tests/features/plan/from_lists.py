@@ -231,6 +231,17 @@ class InventoryOption(ListsCase):
         self.assertFalse(passes(clone, unlisted=["bob"]))
         self.assertFalse(passes((*clone, "--filter", "attr.label=typo")))
 
+    def test_a_filter_that_rejects_the_only_key_of_a_key_store_matches_nothing(self):
+        unseen = {"key-reference": "0x0000000000040007", "attributes": {"label": "payroll"}}
+        files = lists.collected(CLUSTER, [lists.user("admin", "admin"), lists.user("kmsuser", "crypto-user")], [unseen])
+        files[f"{CLUSTER}/keys.json"]["data"].update(listed_by=["admin"])
+        estate = lab.Estate(self.lab, "only-a-key-store")
+        lists.write(estate.path("lists"), files)
+        result = estate.run("localhsm", "plan", "--inventory", "lists", "--to", "kms", "--filter", "attr.label=typo",
+                            "--check")
+        self.assertEqual(result.status, 1)
+        self.assertIn("The filter doesn't match any key", result.stderr)
+
     def test_owner_of_a_key_without_details_is_added_to_a_clone_first(self):
         unseen = {"key-reference": "0x0000000000040007", "attributes": {"label": "payroll"}}
         people = [lists.user("admin", "admin"), lists.user("kmsuser", "crypto-user")]
