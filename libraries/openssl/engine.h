@@ -22,8 +22,8 @@ EC_KEY_METHOD *engine_ec_method(void);
 /* Returns true if the caller is localhsm's HSM simulator rather than the application. */
 bool engine_is_inside_hsm(void);
 /*
- * Returns false, and reports the cause, if the engine has started only for the openssl program's
- * sake and still can't reach an HSM.
+ * Returns false, and reports the cause, if the engine started despite a failure and still can't
+ * reach an HSM. The engine starts in that state only in the openssl program.
  */
 bool engine_may_generate_in_software(void);
 

@@ -254,9 +254,9 @@ static const struct api_help modify_cluster_help = {
 	"is taken just before the rollback.\n\n"
 	"The cluster enters the PENDING_ROLLBACK state and rolls back automatically if an HSM "
 	"fails or becomes unreachable. It also rolls back if a Client SDK 3 client connected "
-	"during the migration or in the 7 days before it, or if a client last used it 7 to 14 "
-	"days earlier. The StateMessage field shows the reason, even after the rollback is "
-	"complete.",
+	"during the migration or in the 7 days before it, or if a client last used the cluster "
+	"7 to 14 days earlier. The StateMessage field shows the reason, even after the rollback "
+	"is complete.",
     .examples = {{"Keep the backups of a cluster for two weeks",
 	"cloudhsmv2 modify-cluster --cluster-id <CLUSTER_ID> --backup-retention-policy "
 	"Type=DAYS,Value=14"}},

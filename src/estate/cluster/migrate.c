@@ -211,7 +211,7 @@ static int enter_rollback(
 /*
  * According to hsm1-to-hsm2-migration in the CloudHSM User Guide, a rollback on request uses the
  * latest backup of the original HSM type, and a rollback during the migration changes no contents.
- * Strict mode assumes that this backup is no better than the first, which copies the worst HSM.
+ * Strict mode uses the migration's first backup instead, because that backup copies the worst HSM.
  */
 int estate_begin_rollback(struct estate *estate, struct cluster_row *cluster, struct error *err)
 {
