@@ -16,7 +16,7 @@ import tree
 
 # Input for the fuzzers, which is odd on purpose.
 FUZZ_SEEDS = os.path.join(tree.ROOT, "tests", "fuzz", "seeds")
-CPPCHECK = ["cppcheck", "--quiet", "--std=c11", "--language=c", "--inline-suppr", "-D_GNU_SOURCE",
+CPPCHECK = ["cppcheck", "--quiet", "--std=c23", "--language=c", "--inline-suppr", "-D_GNU_SOURCE",
             "--enable=warning,performance,portability", "--error-exitcode=1",
             '-DLOCALHSM_VERSION="0"', '-DSDK_VERSION="0"',
             "--suppressions-list=tests/checks/cppcheck-suppressions.txt"]

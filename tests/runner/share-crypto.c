@@ -22,8 +22,8 @@
 
 /* NOLINTBEGIN(bugprone-macro-parentheses): the argument is part of names. */
 #define WRAP(function)                                                                             \
-	typeof(function) real_##function __asm__("__real_" #function),                             \
-	    wrap_##function __asm__("__wrap_" #function)
+	typeof(function) real_##function __asm__("__real_" #function);                             \
+	typeof(function) wrap_##function __asm__("__wrap_" #function)
 /* NOLINTEND(bugprone-macro-parentheses) */
 
 WRAP(crypto_find_primes);
