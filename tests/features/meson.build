@@ -53,6 +53,7 @@ feature_tests = {
   'migration/interference': ['long', 'exhaustive'],
   'migration/kms_run': ['long'],
   'migration/runbook': ['long', 'exhaustive'],
+  'migration/runbook_advice': ['long'],
   'migration/runbook_faults': ['long'],
   'migration/runbook_finish': ['long'],
   'migration/runbook_guards': ['long'],

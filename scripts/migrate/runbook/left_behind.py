@@ -43,11 +43,30 @@ def explain(planned: PlannedKey, check: SourceCheck) -> str:
     return printable(planned.reason)
 
 
+def is_own_movable_key(planned: PlannedKey, check: SourceCheck) -> bool:
+    """Returns true for a key of the operator's own users that only lacks an excluded user, or a complete inventory."""
+    if planned.is_unseen:
+        current = check.source.find_key(planned.key.reference)
+        return current is not None and current.owner not in (KMS_USER, *check.plan.excluded_users)
+    return (planned.method == "undecided" and check.plan.is_own_user(planned.key.owner)
+            and any(map(check.plan.omits_user, planned.key.shared_users)))
+
+
 def report_left_behind(keys: Sequence[PlannedKey], check: SourceCheck, add: Callable[[str, str], None]) -> None:
-    """Calls add with the text and the subject of each message. Keys that have the same reason share one text."""
+    """Calls add with the text and the subject of each message. Keys that have the same reason share one text.
+
+    The printed option omits the operator's own keys that can be migrated, so that pasting it never loses one.
+    """
+    references = []
     for planned in keys:
-        add("These keys exist only on the source, and the plan neither migrates nor excludes them. "
-            f"{explain(planned, check)}", str(planned.key))
-    if keys:
-        add("To leave those keys on the source, repeat your 'localhsm plan' command, and append this option. Every "
-            "later plan needs the option too.", " ".join(["--leave-key", *(each.key.reference for each in keys)]))
+        if is_own_movable_key(planned, check):
+            add("These keys belong to your own users, but exist only on the source, and the plan doesn't migrate them "
+                f"yet. {explain(planned, check)}", str(planned.key))
+        else:
+            references.append(planned.key.reference)
+            add("These keys exist only on the source, and the plan neither migrates nor excludes them. "
+                f"{explain(planned, check)}", str(planned.key))
+    if references:
+        add("To leave the keys that the plan neither migrates nor excludes on the source, repeat your 'localhsm plan' "
+            "command, and append this option. Every later plan needs the option too.",
+            " ".join(["--leave-key", *references]))

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from typing import Iterable, Mapping
+from typing import Callable, Iterable, Mapping
 
 from .cluster import Cluster
 from .connection import ADMIN, CRYPTO_USER
@@ -33,31 +33,38 @@ def describe_shortage(cluster: Cluster, candidates: Iterable[str], role: str, re
             f"registered a signing key. {advice}")
 
 
-def check_services(destination: Cluster, report: Report) -> None:
+def check_services(destination: Cluster, fail: Callable[[str], None]) -> None:
     try:
         values = destination.quorum_values()
     except Failure as failure:
-        report.fail(f"{failure} Run the same command again.")
+        fail(f"{failure} Run the same command again.")
         return
     for service in QUORUM_SERVICES:
         shortage = describe_shortage(destination, destination.users, ADMIN, values[service])
         if shortage:
-            report.fail(f"Admins on the destination can't approve operations for the '{service}' quorum service. "
-                        f"{shortage}")
+            fail(f"Admins on the destination can't approve operations for the '{service}' quorum service. {shortage}")
 
 
-def check_hsm_count(destination: Cluster, hsms_before: int, report: Report) -> None:
+def check_hsm_count(destination: Cluster, hsms_before: int, fail: Callable[[str], None]) -> None:
     if len(destination.description.hsms) == 1 and hsms_before > 1:
-        report.fail("The destination has only one HSM. By default, clients can use a key only if at least two HSMs "
-                    "have it. Add an HSM, and run the same command again.")
+        fail("The destination has only one HSM. By default, clients can use a key only if at least two HSMs have it. "
+             "Add an HSM, and run the same command again.")
+
+
+def describe_key_shortage(destination: Cluster, key: Key) -> str:
+    return describe_shortage(destination, (key.owner, *key.shared_users), CRYPTO_USER, key.highest_quorum)
+
+
+def check_approvers(destination: Cluster, keys: Iterable[Key], fail: Callable[[str, str], None]) -> None:
+    for key in keys:
+        shortage = describe_key_shortage(destination, key)
+        if shortage:
+            fail(UNUSABLE_KEYS, f"{key}: {shortage}")
 
 
 def check_keys(destination: Cluster, copies: Mapping[str, Key], carried: Iterable[str], plan: Plan, results: Results,
                report: Report) -> None:
     """The references in carried are of required keys that a backup or AWS migrated, and that have no result row."""
-    def shortage_of(copy: Key) -> str:
-        return describe_shortage(destination, (copy.owner, *copy.shared_users), CRYPTO_USER, copy.highest_quorum)
-
     for row in results.having(MIGRATED):
         planned, copy = plan.keys[row.reference].key, copies.get(row.new_reference)
         if not copy:
@@ -71,9 +78,8 @@ def check_keys(destination: Cluster, copies: Mapping[str, Key], carried: Iterabl
                                                                                                  copy.origin):
             report.note("The 'never-extractable' attribute of these keys differs from the original's. No user can "
                         "change that attribute, so no action is required.", str(copy))
-        if shortage_of(copy):
-            results.fail(row, f"The key is unusable on the destination. {shortage_of(copy)}")
-            report.fail(UNUSABLE_KEYS, f"{row}: {shortage_of(copy)}")
-    for copy in (copies[reference] for reference in carried if reference in copies):
-        if shortage_of(copy):
-            report.fail(UNUSABLE_KEYS, f"{copy}: {shortage_of(copy)}")
+        shortage = describe_key_shortage(destination, copy)
+        if shortage:
+            results.fail(row, f"The key is unusable on the destination. {shortage}")
+            report.fail(UNUSABLE_KEYS, f"{row}: {shortage}")
+    check_approvers(destination, (copies[reference] for reference in carried if reference in copies), report.fail)

@@ -1,0 +1,231 @@
+#!/usr/bin/env python3
+"""Tests the preflight's advice on clusters that another team shares, and after ordinary slips.
+
+The other team's user is bob. features/verify/verdicts follows the advice in random combinations of these situations.
+"""
+
+import re
+
+import lab
+import signing
+from lab import PASSWORD
+from runbook_finish import AES, KMS, Case
+
+IN_PLACE = "--to", "cluster"
+ALL_OVERRIDES = "--allow-warnings", "--allow-new-keys", "--allow-missing-passwords"
+
+
+class TeamCase(Case):
+    def add_pair(self, cluster, owner, label):
+        self.ask(cluster, owner, "key", "generate-asymmetric-pair", "ec", "--curve", "secp256r1", "--public-label",
+                 label, "--private-label", f"{label}-private")
+
+    def find(self, cluster, user, label):
+        keys = self.ask(cluster, user, "key", "list", "--filter", f"attr.label={label}")["matched_keys"]
+        return [key["key-reference"] for key in keys]
+
+    def relabel(self, old, new):
+        self.ask(self.source, "alice", "key", "set-attribute", "--filter", f"attr.label={old}", "--name", "label",
+                 "--value", new)
+
+    def failed_preflight(self, *options, **more):
+        return self.migrate("--preflight", *options, status=1, **more).stdout
+
+    def paste_options(self):
+        """Plans again with the exclusions that a preflight prints, and returns them."""
+        words = " ".join(re.findall(r"(?:^ +|append )(--leave-\w+ [\w ]+)$", self.failed_preflight(), re.M)).split()
+        self.plan_it(*self.options, *words)
+        return words
+
+    def mistyped(self):
+        return self.credentials.replace(f"alice:{PASSWORD}", "alice:Typ0-pass")
+
+
+class LabelTest(TeamCase):
+    def setUp(self):
+        self.start()
+        self.add_pair(self.source, "alice", "signer")
+        self.other = self.up()
+        self.add_user(self.other, "bob")
+
+    def test_another_teams_public_key_stops_the_run_before_our_users_exist(self):
+        self.add_pair(self.other, "bob", "signer")
+        self.plan_it(self.other, "--leave-user", "bob")
+        self.assertStops('same labels as keys to migrate.*\n +0x\\w+ "signer" of another user')
+        self.relabel("signer", "ours")
+        self.plan_it(*self.options)
+        self.verify(self.migrate())
+        self.assertEqual(len(self.find(self.other, "bob", "signer")), 1)
+
+    def test_another_teams_public_and_shared_keys_stop_the_run_if_our_user_exists(self):
+        self.add_user(self.other, "alice")
+        self.add_pair(self.other, "bob", "signer")
+        self.ask(self.other, "bob", *AES, "data", "--share-crypto-users", "alice")
+        self.plan_it(self.other, "--leave-user", "bob")
+        self.assertEqual(sorted(re.findall(r'"(\w+)" of bob \(the source', self.failed_preflight())),
+                         ["data", "signer"])
+
+    def test_neither_their_secret_keys_nor_our_own_copies_conflict(self):
+        for label in "data", "signer":
+            self.ask(self.other, "bob", *AES, label)
+        self.plan_it(self.other, "--leave-user", "bob")
+        self.verify(self.migrate())
+        wrong = self.estate.write("wrong", self.mistyped())
+        self.assertNotIn("same labels", self.failed_preflight("--destination-credentials", wrong))
+
+
+class OptionTest(TeamCase):
+    def setUp(self):
+        self.start()
+        self.add_user(self.source, "bob")
+
+    def test_the_second_team_can_exclude_the_keys_that_the_first_has_migrated(self):
+        self.add_pair(self.source, "bob", "theirs")
+        other = self.up()
+        self.plan_it(other, "--leave-user", "alice", "--leave-key", "data")
+        self.migrate(credentials=self.credentials.replace("alice", "bob"))
+        self.book.rename(self.estate.path("first"))
+        self.plan_it(other, *self.collect(self.source, other), "--leave-user", "bob")
+        self.assertIn(self.find(self.source, "bob", "theirs")[0], self.paste_options())
+        self.verify(self.migrate())
+
+    def test_a_team_whose_keys_are_all_shared_can_be_excluded(self):
+        self.ask(self.source, "bob", *AES, "lent", "--share-crypto-users", "alice")
+        self.plan_it(*KMS, *self.collect())
+        self.assertIn(self.find(self.source, "bob", "lent")[0], self.paste_options())
+        self.assertNotIn("Warning", self.migrate("--preflight", status=None).stdout)
+
+    def test_a_user_who_cannot_be_added_can_be_excluded(self):
+        self.plan_it(self.up())
+        self.assertEqual(self.paste_options(), ["--leave-user", "bob"])
+        self.migrate("--preflight")
+
+    def test_a_user_who_is_newer_than_the_plan_needs_a_new_inventory(self):
+        self.plan_it(*KMS, *self.collect())
+        self.add_user(self.source, "late", "theirs")
+        self.assertStops("collect a new inventory, repeat.*\n +--leave-user bob late", "--allow-new-keys")
+
+    def test_our_key_that_is_shared_with_an_excluded_user_is_not_offered_for_exclusion(self):
+        self.ask(self.source, "alice", *AES, "ours", "--share-crypto-users", "bob")
+        self.ask(self.source, "bob", *AES, "theirs")
+        other = self.up()
+        self.plan_it(other, *self.collect(self.source, other), "--leave-user", "bob")
+        self.assertEqual(self.paste_options(), ["--leave-key", *self.find(self.source, "bob", "theirs")])
+        self.assertStops('your own users.*create that user on the destination.*\n +0x\\w+ "ours"')
+        self.add_user(other, "bob")
+        self.collect(self.source, other)
+        self.plan_it(*self.options)
+        self.assertRegex(self.failed_preflight(), "Warning: Keys will be shared with these users.*\n +bob")
+        self.verify(self.migrate())
+        self.assertEqual(len(self.find(other, "bob", "ours")), 1)
+
+    def test_our_keys_that_the_inventory_lacks_are_not_offered_for_exclusion(self):
+        self.ask(self.source, "bob", *AES, "theirs")
+        complete, self.credentials = self.credentials, f"admin admin:{PASSWORD}\n"
+        self.plan_it(*KMS, *self.collect(), "--leave-user", "bob")
+        self.credentials = complete
+        self.assertEqual(self.assertStops('your own users.*\n +0x\\w+ "data"'),
+                         ["--leave-key", *self.find(self.source, "bob", "theirs")])
+
+
+class SlipTest(TeamCase):
+    def setUp(self):
+        self.start()
+
+    def test_a_mistyped_password_is_no_reason_to_disconnect_a_key_store(self):
+        self.add_user(self.source, "kmsuser")
+        self.add_user(self.source, "zoe")
+        store = self.estate.lab_command(
+            "kms", "create-custom-key-store", "--custom-key-store-name", "store", "--cloud-hsm-cluster-id", self.source,
+            "--key-store-password", PASSWORD, "--trust-anchor-certificate",
+            f"file://{self.estate.client}/etc/customerCA.crt").answer["CustomKeyStoreId"]
+        self.estate.lab_command("kms", "connect-custom-key-store", "--custom-key-store-id", store)
+        self.plan_it(*KMS, "--leave-user", "zoe")
+        output = self.failed_preflight(credentials=self.mistyped())
+        self.assertRegex(output, "has no secret or private key.*\n +alice, zoe\n")
+        self.assertNotIn("disconnect", output)
+        # The inventory lists kmsuser before zoe.
+        self.plan_it(*KMS)
+        findings = str(self.estate.lab_verdict("verify", "--plan", "book/plan.json", *self.collect()).data["findings"])
+        self.assertNotIn("disconnect the", findings)
+
+    def test_lost_mfa_must_be_enabled_again(self):
+        def enable_mfa():
+            with signing.Member(self.estate, "alice", "crypto-user", words=("--cluster-id", self.source)) as member:
+                member.enter().change_mfa(member.pair)
+
+        enable_mfa()
+        self.plan_it(self.up())
+        self.ask(self.source, "admin", "user", "change-password", "--username", "alice", "--role", "crypto-user",
+                 "--password", PASSWORD, "--deregister-mfa")
+        output = self.failed_preflight()
+        self.assertRegex(output, "Warning: .*enable it again with 'user change-mfa token-sign'.*\n +alice")
+        self.assertNotIn("'localhsm plan", output)
+
+    def test_the_terms_allow_creating_an_excluded_admin_by_hand(self):
+        self.add_admin(self.source, "officer")
+        other = self.up()
+        self.plan_it(other, "--leave-user", "officer")
+        digest = re.search(r"--approve (\w+)", self.migrate("--preflight").stdout)[1]
+        self.add_admin(other, "officer")
+        self.assertRegex(self.migrate("--approve", digest).stdout, r"\n  Other user +officer \(admin\): UNCONFIRMED")
+
+
+class InPlaceTest(TeamCase):
+    def setUp(self):
+        self.start("hsm1.medium")
+
+    def assertNothingOverrides(self, *patterns, **more):
+        result = self.migrate(*ALL_OVERRIDES, status=1, **more)
+        for pattern in patterns:
+            self.assertRegex(result.stderr, f"Stop: {pattern}")
+        self.assertNotIn("roll back", result.stdout + result.stderr)
+        self.assertEqual(self.count_calls("modify-cluster --cluster-id"), 0)
+
+    def test_changes_that_the_final_check_refuses_stop_the_preflight(self):
+        self.ask(self.source, "alice", *AES, "retired")
+        self.add_user(self.source, "idle")
+        self.add_admin(self.source, "officer")
+        self.plan_it(*IN_PLACE)
+        self.assertNothingOverrides("These users can't log in.*\n.*alice", credentials=self.mistyped())
+        self.ask(self.source, "alice", "key", "delete", "--filter", "attr.label=retired")
+        self.relabel("data", "renamed")
+        self.ask(self.source, "admin", "user", "delete", "--username", "idle", "--role", "crypto-user")
+        self.estate.session(*["login --username officer --role admin --password Wr0ng-pass"] * 12)
+        self.assertNothingOverrides('These keys don\'t match.*\n.*"data" has changed.*\n.*"retired" no longer exists',
+                                    "These users don't match.*\n +User idle", "These users are locked out.*\n +officer")
+        self.assertNotIn("--approve", self.failed_preflight(*ALL_OVERRIDES))
+
+    def test_a_lower_quorum_value_stops_the_preflight(self):
+        set_quorum = "quorum", "token-sign", "set-quorum-value", "--service", "user", "--value"
+        self.add_approvers("second", "third")
+        self.ask(self.source, "admin", *set_quorum, "3")
+        self.plan_it(*IN_PLACE)
+        self.ask(self.source, "admin", *set_quorum, "2")
+        self.assertNothingOverrides("These quorum values are lower")
+
+    def test_a_key_with_too_few_approvers_stops_the_preflight(self):
+        self.add_user(self.source, "carol")
+        self.credentials += f"crypto-user carol:{PASSWORD}\n"
+        self.estate.lab_command("approve", "--register", f"alice:{PASSWORD}", "--register", f"carol:{PASSWORD}")
+        self.ask(self.source, "alice", *AES, "vault", "--share-crypto-users", "carol", "--manage-key-quorum-value", "2",
+                 "--use-key-quorum-value", "2")
+        self.ask(self.source, "admin", "user", "change-password", "--username", "carol", "--role", "crypto-user",
+                 "--password", PASSWORD, "--deregister-quorum")
+        self.plan_it(*IN_PLACE)
+        self.assertNothingOverrides('These keys are unusable.*\n.*"vault"')
+
+    def test_allow_warnings_overrides_what_the_final_check_accepts(self):
+        self.plan_it(*IN_PLACE)
+        self.add_admin(self.source, "late")
+        self.estate.lab_command("approve", "--register", f"admin:{PASSWORD}")
+        self.estate.lab_command("cloudhsmv2", "create-hsm", "--cluster-id", self.source, "--availability-zone",
+                                self.estate.zone())
+        self.assertIn("pass --allow-warnings", self.migrate(status=1).stderr)
+        output = self.migrate("--allow-warnings")
+        self.assertEqual(output.stdout.count("- Overridden with --allow-warnings"), 2)
+        self.verify(output)
+
+
+if __name__ == "__main__":
+    lab.main()
