@@ -29,8 +29,8 @@ CLASSES = {ck.PUBLIC_KEY: "public-key", ck.PRIVATE_KEY: "private-key", ck.SECRET
 # Describes what one user can do with one key. 'material' identifies the key's value, such as by a test ciphertext.
 # 'results' contains the outcomes of test operations, and 'can_leave' is True if the key can be exported.
 # 'purposes' is the set of the operations "decrypt" and "wrap" that work.
-Use = collections.namedtuple("Use", "label kind type reference material results purposes can_leave can_be_deleted "
-                                    "can_be_changed")
+Use = collections.namedtuple("Use", "label kind type reference owner material results purposes can_leave "
+                                    "can_be_deleted can_be_changed")
 # Describes a cluster as applications see it: each user's role, whether the user can log in, and the user's keys.
 View = collections.namedtuple("View", "roles logs_in keys")
 # Describes a cluster's protections, and whether people can still work with them. 'clients' contains the CAs whose
@@ -72,11 +72,11 @@ def try_rsa_key(session, key, kind, payload):
     return modulus, (unwraps,), attempt(session.run, "Decrypt", oaep, key, ciphertext) == MESSAGE, False
 
 
-def find_reference(session, key, listed):
+def find_entry(session, key, listed):
     """A handle is valid only in one process, so this finds the key in the output of 'key list --verbose'."""
     label, kind = session.get(key, ck.LABEL).decode(), int.from_bytes(session.get(key, ck.CLASS), "little")
     check_value = attempt(session.get, key, CHECK_VALUE) or b""
-    return next(each["key-reference"] for each in listed
+    return next(each for each in listed
                 if (each["attributes"]["label"], each["attributes"]["class"]) == (label, CLASSES[kind])
                 and each["attributes"].get("check-value", "").endswith(check_value.hex()))
 
@@ -102,8 +102,10 @@ def try_key(session, key, wrapping, listed):
     else:
         results = (run("Sign", SHA256_HMAC),)
         material = results[0]
-    return Use(session.get(key, ck.LABEL).decode(), kind, its_type, find_reference(session, key, listed), material,
-               results, frozenset(["decrypt"] * decrypts + ["wrap"] * wraps),
+    entry = find_entry(session, key, listed)
+    return Use(session.get(key, ck.LABEL).decode(), kind, its_type, entry["key-reference"],
+               entry["key-info"]["key-owners"][0]["username"], material, results,
+               frozenset(["decrypt"] * decrypts + ["wrap"] * wraps),
                kind == ck.PUBLIC_KEY or attempt(session.wrap, ck.Mechanism(PADDED_WRAP), wrapping, key) is not None,
                # Read these attributes instead of trying a change, because other users' tests still need the key.
                any(session.get(key, DESTROYABLE)), any(session.get(key, ck.MODIFIABLE)))
@@ -190,13 +192,13 @@ class Oracle:
         return bool(entries)
 
     def view(self, cluster, passwords, unlock=False):
-        """Returns a View of the cluster. If 'unlock' is set, an admin resets the passwords of locked-out crypto users.
-        """
+        """Returns a View of the cluster. If 'unlock' is set, an admin resets the crypto users who can't log in."""
         answer = self.use_cluster(cluster) and self.copy.cli("user", "list").answer
         if not answer or answer["error_code"]:
             return View({}, {}, {})
         roles = {user["username"]: user["role"] for user in answer["data"]["users"]
                  if user["role"] in ("admin", "crypto-user") and user["username"] != "kmsuser"}
+        has_mfa = {user["username"] for user in answer["data"]["users"] if user["mfa"]}
         logs_in, keys = {}, {}
         for name in sorted(roles.keys() & passwords.keys()):
             if roles[name] == "admin":
@@ -205,13 +207,14 @@ class Oracle:
             keys[name] = self.keys_of(name, passwords[name])
             logs_in[name] = keys[name] is not None
             if not logs_in[name] and unlock:
-                self.reset_password(cluster, name)
+                self.reset_password(cluster, name, name in has_mfa)
                 keys[name] = self.keys_of(name, lab.PASSWORD)
         return View(roles, logs_in, keys)
 
-    def reset_password(self, cluster, name):
-        """Unlocks a crypto user, with the admins' approvals if the cluster requires a quorum."""
-        line = f"user change-password --username {name} --role crypto-user --password {lab.PASSWORD}"
+    def reset_password(self, cluster, name, has_mfa):
+        """Lets a crypto user log in with a password, with the admins' approvals if the cluster requires a quorum."""
+        line = (f"user change-password --username {name} --role crypto-user --password {lab.PASSWORD}"
+                + " --deregister-mfa true" * has_mfa)
         with people.Session(self.copy, cluster) as session:
             assert session.login("admin", "admin") and session.as_admin(line, "user"), line
 

@@ -100,8 +100,8 @@ class Session(LiveSession):
         self.sign_challenges(name)
         return self.attempt(f"user change-quorum token-sign register --public-key {name}.pub --signed-token challenges")
 
-    def enable_mfa(self, name):
-        return self.answer_challenge(name, f"user change-mfa token-sign --username {name} --role admin "
+    def enable_mfa(self, name, role="admin"):
+        return self.answer_challenge(name, f"user change-mfa token-sign --username {name} --role {role} "
                                      f"--change-password {PASSWORD}", f"{name}.pub")
 
     def approved(self, line, service, approvers, role, key_filter=""):

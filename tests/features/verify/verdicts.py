@@ -1,14 +1,17 @@
 #!/usr/bin/env python3
 """Tests that 'localhsm verify' and migrate.sh agree with an independent oracle in randomly disrupted migrations.
 
-worlds.py generates the scenarios, and oracle.py finds the real damage. The test fails in these cases:
+worlds.py generates the scenarios, and teams.py extends them to shared clusters, on which an operator follows the
+printed advice. oracle.py finds the real damage. The test fails in these cases:
 - False pass: verification passes although the oracle finds damage.
 - False alarm: verification fails although the oracle finds no damage, the plan is up to date, the user supplied
   every password, and the oracle can log in with each one. A rejected login is missing data, so a tool is right not to
   pass. A run that stops before it saves an inventory counts as a failed verification.
 - Disagreement: migrate.sh and 'localhsm verify' reach different results from the same inventory, or both pass but print
   different key counts.
-- Dead end: the preflight passes, but migrate.sh doesn't exit with status 0 after the user has followed its steps.
+- Dead end: the preflight passes, but migrate.sh doesn't exit with status 0 after the user has followed its steps. On a
+  shared cluster, the preflight's own advice must lead there too.
+- Harmful advice: a tool advises a rollback, or disconnecting a KMS key store, although nothing requires that.
 
 LOCALHSM_TEST_SEED selects the first scenario, and LOCALHSM_TEST_ROUNDS sets the number of scenarios.
 """
@@ -18,6 +21,7 @@ import os
 
 import lab
 import oracle
+import teams
 import worlds
 
 
@@ -27,7 +31,12 @@ def faults_of(verdict):
         ("false alarm", not verdict.complete and not verdict.harm and verdict.is_fair),
         ("run that disagrees", verdict.run is not None and (verdict.run == 0) != verdict.complete),
         ("run with other counts", not verdict.counts_agree),
-        ("dead end", verdict.is_dead_end)) if is_there]
+        ("dead end", verdict.is_dead_end),
+        ("harmful advice", verdict.harmful_advice)) if is_there]
+
+
+def world_class(story):
+    return teams.World if story.source in teams.SOURCES else worlds.World
 
 
 def kind_of(verdict):
@@ -46,8 +55,8 @@ class VerdictTest(lab.LabTest):
 
     def make_world(self, story):
         if story.source not in self.estates:
-            self.estates[story.source] = worlds.prepare(self.lab, story.source)
-        return worlds.World(self.estates[story.source], story)
+            self.estates[story.source] = world_class(story).prepare(self.lab, story.source)
+        return world_class(story)(self.estates[story.source], story)
 
     def play(self, story):
         world = self.make_world(story)
@@ -58,15 +67,10 @@ class VerdictTest(lab.LabTest):
         return world.verdicts, story
 
     def shrink(self, story, verdict):
-        """Minimizes a failing scenario by removing each step that isn't needed to reproduce the failure.
-
-        A 'plan' step always remains before the first step that needs a plan.
-        """
+        """Minimizes a failing scenario by removing each step that isn't needed to reproduce the failure."""
         for index in reversed(range(len(story.steps) - 1)):
             steps = story.steps[:index] + story.steps[index + 1:]
-            names = [step[0] for step in steps]
-            if "plan" not in names or {"run", "finish", "kill_run", "verify", "collect_again"} & set(
-                    names[:names.index("plan")]):
+            if not world_class(story).can_play([step[0] for step in steps]):
                 continue
             verdicts, shorter = self.play(story._replace(steps=steps))
             if verdicts and faults_of(verdicts[-1]) == faults_of(verdict):
@@ -183,16 +187,26 @@ class VerdictTest(lab.LabTest):
         self.assertVerdicts(world, (("run",), True), (("enable_mfa", "destination"), False))
 
     def test_results_match_the_oracle_in_two_random_scenarios(self):
-        self.check_scenarios(2)
+        self.check_scenarios(worlds.tell, 2)
 
     @lab.exhaustive
     def test_results_match_the_oracle_in_many_random_scenarios(self):
-        self.check_scenarios(int(os.environ.get("LOCALHSM_TEST_ROUNDS", "10")))
+        counts = self.check_scenarios(worlds.tell, int(os.environ.get("LOCALHSM_TEST_ROUNDS", "10")))
+        if counts["worlds"] >= 10:
+            self.assertTrue(counts["broken"] and counts["sound"] and counts["runs"], counts)
 
-    def check_scenarios(self, rounds):
+    def test_the_advice_finishes_migrations_in_three_random_scenarios(self):
+        self.assertGreaterEqual(self.check_scenarios(teams.tell, 3)["runs"], 3)
+
+    @lab.exhaustive
+    def test_the_advice_finishes_migrations_in_many_random_scenarios(self):
+        rounds = int(os.environ.get("LOCALHSM_TEST_ROUNDS", "9"))
+        self.assertGreaterEqual(self.check_scenarios(teams.tell, rounds)["runs"], rounds)
+
+    def check_scenarios(self, tell, rounds):
         counts = collections.Counter()
         for seed in range(lab.SEED, lab.SEED + rounds):
-            verdicts, story = self.play(worlds.tell(seed))
+            verdicts, story = self.play(tell(seed))
             counts["worlds"] += 1
             for verdict in verdicts:
                 counts.update([kind_of(verdict), *["runs"] * (verdict.step == "run"), *faults_of(verdict)])
@@ -201,15 +215,14 @@ class VerdictTest(lab.LabTest):
                     print(self.describe(seed, story, verdicts[-1]._replace(output="")), "\nShrinking", flush=True)
                     self.fail(self.describe(seed, *self.shrink(story, verdicts[-1])))
         print(", ".join(f"{name}: {count}" for name, count in sorted(counts.items())))
-        if counts["worlds"] >= 10:
-            self.assertTrue(counts["broken"] and counts["sound"] and counts["runs"], counts)
+        return counts
 
     @staticmethod
     def describe(seed, story, verdict):
         steps = "".join(f"  {' '.join(map(str, step))}\n" for step in story.steps)
         return (f"{verdict.output}\nLOCALHSM_TEST_SEED={seed} LOCALHSM_TEST_ROUNDS=1: a "
                 f"{' and a '.join(faults_of(verdict))}, to {story.route} from a {story.source} source\n"
-                f"{steps}The oracle finds: {'; '.join(verdict.harm) or 'no harm'}")
+                f"{steps}The oracle finds: {'; '.join([*verdict.harm, *verdict.harmful_advice]) or 'no harm'}")
 
 
 if __name__ == "__main__":

@@ -27,6 +27,7 @@ from lab import PASSWORD
 
 SHIM = pathlib.Path(__file__).resolve().parents[1] / "migration" / "runbook-shim.sh"
 COLLECT = str(pathlib.Path(__file__).resolve().parents[3] / "scripts" / "collect")
+COLLECT_STATE = "collect-state"  # The directory in which collect records the rejected logins.
 ROUTES = ("cluster", "clone", "in-place", "kms", "new-cluster", "new-clone")
 USERS = {"admin": "admin", "officer": "admin", "alice": "crypto-user", "bob": "crypto-user", "carol": "crypto-user"}
 # The commands that generate test keys. KEYS maps the label of each key that a disruption can affect to its owner and
@@ -46,9 +47,9 @@ CHANGES = " (create|delete|modify|import|unwrap|wrap |generate-[as]|replicate)"
 Story = collections.namedtuple("Story", "route source steps")
 # The result of one verification, together with the damage ('harm') that the oracle found. 'run' is the exit status of
 # migrate.sh, or None if the user collected the inventory and ran 'localhsm verify' separately. 'is_dead_end' is true if
-# the preflight passed, but the printed steps didn't lead to status 0.
-Verdict = collections.namedtuple("Verdict", "step run complete harm is_fair output counts_agree is_dead_end",
-                                 defaults=[True, False])
+# the printed steps didn't lead to status 0. 'harmful_advice' lists the printed steps that would do needless damage.
+Verdict = collections.namedtuple("Verdict", "step run complete harm is_fair output counts_agree is_dead_end "
+                                            "harmful_advice", defaults=[True, False, ()])
 
 
 def secret(label, owner="alice", **more):
@@ -69,12 +70,23 @@ def add_guards(estate):
             "--use-private-key-quorum-value 2")
 
 
+def create_source(estate, declaration, has_store):
+    """Creates the source cluster, which is declared as for 'localhsm apply', and the users' files."""
+    people.create_files(estate)
+    source = {"name": "source", "admin-password": PASSWORD, **declaration}
+    kms = {"key-stores": [{"name": "store", "cluster": "source", "password": PASSWORD}],
+           "keys": [{"aliases": ["alias/volumes"], "key-store": "store"}]}
+    estate.lab_command("set", "password-cost", "fast")
+    estate.lab_command("set", "lag", "none")
+    estate.lab_command("set", "quota-hsms", "--number", "12")
+    estate.write("estate.json", json.dumps({"clusters": [source], **({"kms": kms} if has_store else {})}))
+    estate.clusters["source"] = estate.lab_command("apply", "estate.json").data["clusters"][0]["cluster-id"]
+
+
 def prepare(laboratory, source_type):
     """Creates an estate with a source cluster, a clone of it, and a cluster that isn't a clone."""
-    estate, has_store = lab.Estate(laboratory, source_type), source_type == "store"
-    people.create_files(estate)
-    source = {"name": "source", "hsm-type": "hsm2m.medium" if source_type == "guarded" else "hsm1.medium",
-              "admin-password": PASSWORD,
+    estate = lab.Estate(laboratory, source_type)
+    source = {"hsm-type": "hsm2m.medium" if source_type == "guarded" else "hsm1.medium",
               "users": [{"username": name, "role": role, "password": PASSWORD} for name, role in USERS.items()
                         if name != "admin"],
               "keys": [secret("orders"), secret("inconsistent"), secret("spare"),
@@ -87,13 +99,7 @@ def prepare(laboratory, source_type):
                        {"key-type": "rsa", "modulus-size-bits": 2048, "owner": "bob", "private-label": "envelope",
                         "public-label": "envelope", "private-attributes": {"decrypt": True, "unwrap": True},
                         "public-attributes": {"encrypt": True, "wrap": True}}]}
-    kms = {"key-stores": [{"name": "store", "cluster": "source", "password": PASSWORD}],
-           "keys": [{"aliases": ["alias/volumes"], "key-store": "store"}]}
-    estate.lab_command("set", "password-cost", "fast")
-    estate.lab_command("set", "lag", "none")
-    estate.lab_command("set", "quota-hsms", "--number", "12")
-    estate.write("estate.json", json.dumps({"clusters": [source], **({"kms": kms} if has_store else {})}))
-    estate.clusters["source"] = estate.lab_command("apply", "estate.json").data["clusters"][0]["cluster-id"]
+    create_source(estate, source, has_store=source_type == "store")
     estate.ask("key", *AES.split(), "--label", "spare", as_user=lab.ALICE)
     if source_type == "guarded":
         add_guards(estate)
@@ -113,6 +119,8 @@ def suggested_options(result):
 
 
 class World:
+    prepare = staticmethod(prepare)
+
     def __init__(self, estate, story):
         estate.restore()
         self.estate, self.route, self.source = estate, story.route, estate.clusters["source"]
@@ -125,6 +133,7 @@ class World:
         self.passwords = dict.fromkeys(USERS, PASSWORD)
         # The passwords in the user's credentials file, which may be wrong or missing.
         self.lines = dict(self.passwords)
+        self.signing_keys = people.SIGNING_KEYS
         self.options, self.allows_new, self.users_there, self.brings_all_users = (), False, set(), False
         # self.late has the keys and users created after the plan. self.excuses has reasons why verification may fail.
         self.late, self.excuses = set(), set()
@@ -137,6 +146,12 @@ class World:
         self.verified_lists = None    # The inventory of the last 'verify' step.
         self.guards_before, self.mtls_change, self.lost_evidence = None, None, set()
         self.count, self.before, self.lists, self.plans_lists, self.verdicts = 0, None, None, None, []
+
+    @staticmethod
+    def can_play(names):
+        """Returns true if a story with these steps has a plan before the first step that needs one."""
+        return "plan" in names and {"run", "finish", "kill_run", "verify", "collect_again"}.isdisjoint(
+            names[:names.index("plan")])
 
     def take_step(self, name, *arguments):
         getattr(self, name)(*arguments)
@@ -153,8 +168,11 @@ class World:
         """Returns the ID of the source or destination cluster, or None if there is no destination cluster."""
         if side == "source" or self.route == "in-place":
             return self.source
-        made = pathlib.Path(self.estate.path("book", "destination-rehearsal.txt"))
-        return self.estate.clusters.get(self.route) or (made.read_text().strip() if made.exists() else None)
+        return self.estate.clusters.get(self.route) or self.created_cluster()
+
+    def created_cluster(self):
+        record = pathlib.Path(self.estate.path("book", "destination-rehearsal.txt"))
+        return record.read_text().strip() if record.exists() else None
 
     def has_migrated(self):
         return self.route == "in-place" and self.describe(self.source)["HsmType"] != "hsm1.medium"
@@ -416,6 +434,7 @@ class World:
     # The following methods are the steps of the person who performs the migration.
 
     def restore_lines(self):
+        shutil.rmtree(self.estate.path(COLLECT_STATE), ignore_errors=True)
         self.lines = dict(self.passwords)
 
     def replicate_store_keys(self):
@@ -448,12 +467,20 @@ class World:
     def collect_into(self, directory, forgets_kms=False):
         clusters = {self.source, self.cluster("destination")} - {None}
         self.write_lines()
-        self.estate.run("localhsm", "run", "--", "sh", COLLECT,
-                        *(word for cluster in sorted(clusters) for word in ("--cluster-id", cluster)),
-                        *(["--kms", "us-east-1"] if self.route == "kms" and not forgets_kms else []),
-                        "--signing-keys", people.SIGNING_KEYS, "--credentials", "people", directory)
+        result = self.estate.run("localhsm", "run", "--", "sh", COLLECT,
+                                 *(word for cluster in sorted(clusters) for word in ("--cluster-id", cluster)),
+                                 *(["--kms", "us-east-1"] if self.route == "kms" and not forgets_kms else []),
+                                 "--signing-keys", self.signing_keys, "--credentials", "people", directory,
+                                 env={"XDG_STATE_HOME": self.estate.path(COLLECT_STATE)})
         # Inventories are dated in whole seconds. Wait for the next second, so that a later inventory has a later date.
         time.sleep(1 - time.time() % 1)
+        return result
+
+    def new_destination(self):
+        """Returns the options of 'localhsm plan' for a destination that isn't an existing second cluster."""
+        return {"in-place": ["--to", "cluster"], "kms": ["--to", "kms"],
+                "new-cluster": ["--to", "cluster", "--mode", "NON_FIPS"],
+                "new-clone": ["--to", "cluster", "--region", "us-east-1"]}.get(self.route)
 
     def plan_again(self, basis, *options):
         """Repeats the first plan's command, as the runbook advises. A plan for a new cluster can't see the copies."""
@@ -464,9 +491,7 @@ class World:
     def plan(self, basis, *options):
         """Runs 'localhsm plan'. After an in-place migration, reuses the earlier inventory, which shows the old source.
         """
-        target = {"in-place": ["--to", "cluster"], "kms": ["--to", "kms"],
-                  "new-cluster": ["--to", "cluster", "--mode", "NON_FIPS"],
-                  "new-clone": ["--to", "cluster", "--region", "us-east-1"]}.get(self.route)
+        target = self.new_destination()
         if not target or self.cluster("destination") not in (None, self.source) and not self.repeats_first_plan:
             target = ["--destination-cluster-id", self.cluster("destination")]
         if self.has_migrated():
@@ -544,7 +569,7 @@ class World:
         script = 'export RUNBOOK=$$ PATH="$PWD/shims:$PATH"; exec bash "$@"' if env else 'exec bash "$@"'
         return self.estate.run("localhsm", "run", "--", "sh", "-c", f"sh -c '{script}' sh \"$@\"; exit $?", "sh",
                                "book/migrate.sh", "--rehearsal", "--credentials", "people",
-                               "--signing-keys", people.SIGNING_KEYS,
+                               "--signing-keys", self.signing_keys,
                                *["--allow-new-keys"] * self.allows_new, *options,
                                env={"HOME": self.estate.path("home"), **env}, timeout=1200)
 
