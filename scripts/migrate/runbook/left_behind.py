@@ -45,7 +45,8 @@ def explain(planned: PlannedKey, check: SourceCheck) -> str:
 
 def is_own_movable_key(planned: PlannedKey, check: SourceCheck) -> bool:
     """Returns true for a key of the operator's own users that only lacks an excluded user, or a complete inventory."""
-    if planned.is_unseen:
+    owner = check.plan.users.get(planned.key.owner)
+    if planned.is_unseen or planned.method == "undecided" and owner and owner.is_unlisted:
         current = check.source.find_key(planned.key.reference)
         return current is not None and current.owner not in (KMS_USER, *check.plan.excluded_users)
     return (planned.method == "undecided" and check.plan.is_own_user(planned.key.owner)

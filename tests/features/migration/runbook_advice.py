@@ -9,7 +9,8 @@ import re
 import lab
 import signing
 from lab import PASSWORD
-from runbook_finish import AES, KMS, Case
+from runbook_case import owner_of
+from runbook_finish import AES, KMS, PUBLIC_KEYS_ONLY, Case
 
 IN_PLACE = "--to", "cluster"
 ALL_OVERRIDES = "--allow-warnings", "--allow-new-keys", "--allow-missing-passwords"
@@ -64,6 +65,26 @@ class LabelTest(TeamCase):
         self.plan_it(self.other, "--leave-user", "bob")
         self.assertEqual(sorted(re.findall(r'"(\w+)" of bob \(the source', self.failed_preflight())),
                          ["data", "signer"])
+
+    def test_the_second_team_must_not_make_the_first_teams_label_ambiguous(self):
+        self.add_user(self.source, "bob")
+        self.add_pair(self.source, "bob", "signer")
+        self.add_user(self.other, "alice")
+        keys = self.ask(self.source, "alice", "key", "list", "--verbose")["matched_keys"]
+        ours = [key["key-reference"] for key in keys if owner_of(key) == "alice"]
+        self.plan_it(self.other, "--leave-user", "alice", "--leave-key", *ours)
+        self.migrate(credentials=self.credentials.replace("alice", "bob"))
+        self.book.rename(self.estate.path("first"))
+        self.plan_it(self.other, *self.collect(self.source, self.other), "--leave-user", "bob")
+        self.assertStops('same labels as keys to migrate.*\n +0x\\w+ "signer" of bob')
+
+    def test_a_clone_may_keep_a_label_that_two_teams_have(self):
+        self.add_user(self.source, "bob")
+        self.add_pair(self.source, "bob", "signer")
+        backup = self.estate.newest_backup()
+        self.estate.lab_command("set", "quota-hsms", "--number", "8")
+        self.plan_it(self.up("hsm2m.medium", "--source-backup-id", backup), "--leave-user", "bob")
+        self.assertNotIn("labels", self.failed_preflight())
 
     def test_neither_their_secret_keys_nor_our_own_copies_conflict(self):
         for label in "data", "signer":
@@ -121,10 +142,12 @@ class OptionTest(TeamCase):
 
     def test_our_keys_that_the_inventory_lacks_are_not_offered_for_exclusion(self):
         self.ask(self.source, "bob", *AES, "theirs")
-        complete, self.credentials = self.credentials, f"admin admin:{PASSWORD}\n"
-        self.plan_it(*KMS, *self.collect(), "--leave-user", "bob")
-        self.credentials = complete
-        self.assertEqual(self.assertStops('your own users.*\n +0x\\w+ "data"'),
+        self.add_user(self.source, "carol", "hers")
+        self.ask(self.source, "carol", *AES, "lent", "--share-crypto-users", "alice")
+        other = self.up()
+        self.plan_it(other, *self.collect(self.source, other), "--leave-user", "bob")
+        self.credentials += f"crypto-user carol:{PASSWORD}\n"
+        self.assertEqual(self.assertStops('your own users.*\n +0x\\w+ "hers"'),
                          ["--leave-key", *self.find(self.source, "bob", "theirs")])
 
 
@@ -205,15 +228,24 @@ class InPlaceTest(TeamCase):
         self.assertNothingOverrides("These quorum values are lower")
 
     def test_a_key_with_too_few_approvers_stops_the_preflight(self):
-        self.add_user(self.source, "carol")
-        self.credentials += f"crypto-user carol:{PASSWORD}\n"
-        self.estate.lab_command("approve", "--register", f"alice:{PASSWORD}", "--register", f"carol:{PASSWORD}")
-        self.ask(self.source, "alice", *AES, "vault", "--share-crypto-users", "carol", "--manage-key-quorum-value", "2",
+        self.add_user(self.source, "bob")
+        self.estate.lab_command("approve", "--register", f"alice:{PASSWORD}", "--register", f"bob:{PASSWORD}")
+        self.ask(self.source, "bob", *AES, "vault", "--share-crypto-users", "alice", "--manage-key-quorum-value", "2",
                  "--use-key-quorum-value", "2")
-        self.ask(self.source, "admin", "user", "change-password", "--username", "carol", "--role", "crypto-user",
+        self.ask(self.source, "admin", "user", "change-password", "--username", "bob", "--role", "crypto-user",
                  "--password", PASSWORD, "--deregister-quorum")
-        self.plan_it(*IN_PLACE)
+        self.plan_it(*IN_PLACE, "--leave-user", "bob")
         self.assertNothingOverrides('These keys are unusable.*\n.*"vault"')
+        self.plan_it(*self.options, "--leave-key", "vault")
+        self.migrate("--preflight", *ALL_OVERRIDES)
+
+    def test_a_key_that_nobody_can_list_stops_the_preflight(self):
+        self.add_user(self.source, "bob", "theirs")
+        self.plan_it(*IN_PLACE, "--leave-user", "bob")
+        self.migrate("--preflight", *ALL_OVERRIDES)
+        advice = self.assertStops("admin's key list doesn't show them", *ALL_OVERRIDES, run_options=PUBLIC_KEYS_ONLY)
+        self.plan_it(*self.options, *advice)
+        self.migrate(*ALL_OVERRIDES, run_options=PUBLIC_KEYS_ONLY)
 
     def test_allow_warnings_overrides_what_the_final_check_accepts(self):
         self.plan_it(*IN_PLACE)
@@ -225,6 +257,13 @@ class InPlaceTest(TeamCase):
         output = self.migrate("--allow-warnings")
         self.assertEqual(output.stdout.count("- Overridden with --allow-warnings"), 2)
         self.verify(output)
+
+    def test_an_overridden_number_of_hsms_does_not_fail_a_rerun(self):
+        self.plan_it(*IN_PLACE)
+        self.estate.lab_command("cloudhsmv2", "create-hsm", "--cluster-id", self.source, "--availability-zone",
+                                self.estate.zone())
+        for _ in range(2):
+            self.migrate("--allow-warnings")
 
 
 if __name__ == "__main__":
