@@ -74,6 +74,12 @@ struct lab_cluster_request {
 	unsigned admins;
 	/* Number of approvals that every quorum service requires, or 0 if none are required. */
 	unsigned quorum;
+	/*
+	 * If not NULL, this function runs last in the transaction that creates the cluster, when
+	 * lab->config already has the cluster. If the function fails, no cluster is created.
+	 */
+	int (*finish)(void *context, const char *cluster_id, struct error *err);
+	void *context; /* The first argument of 'finish'. */
 };
 
 /* Generates the username of the nth admin: "admin", "admin2", "admin3", and so on. */

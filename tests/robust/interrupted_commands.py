@@ -18,6 +18,7 @@ import subprocess
 import sys
 
 import lab
+import signing
 from lab import ADMIN, ALICE, PASSWORD, LabTest
 
 BREAKER = ""
@@ -35,6 +36,14 @@ DECLARED = {"clusters": [
                "curve": "secp256r1", "shared-with": ["alice"]}]}
     for name, source in (("blue", {}), ("green", {"source": "blue"}))]}
 THINGS = 2 * (1 + len(USERS) + 2)
+GUARDED = {"name": "blue", "admin-password": PASSWORD, "hsms": 1, "quorum-values": {"user": 2, "quorum": 2},
+           "users": [{"username": "admin2", "role": "admin", "password": PASSWORD}]}
+
+
+def make_guarded(estate):
+    estate.lab_command("set", "password-cost", "fast")
+    estate.write("estate.json", json.dumps({"clusters": [GUARDED]}).encode())
+    estate.lab_command("apply", "estate.json")
 
 
 class Broken:
@@ -180,6 +189,22 @@ class InterruptedCommandTest(LabTest):
 
         self.prepare = declare
         self.check_breaks("none", ("kill", "full", "flush", "interrupt"), ["apply", "estate.json"], self.check_apply)
+
+    def test_apply_gives_a_clone_the_same_quorum_after_a_failure(self):
+        def declare():
+            carol = {"username": "carol", "role": "crypto-user", "password": PASSWORD}
+            clone = {"name": "green", "source": "blue", "admin-password": PASSWORD, "hsms": 1, "users": [carol]}
+            self.estate.write("estate.json", json.dumps({"clusters": [GUARDED, clone]}).encode())
+
+        def check(_broken):
+            self.estate.lab_command("apply", "estate.json")
+            clone = next(key for key, cluster in self.clusters().items() if cluster["name"] == "green")
+            values = self.estate.ask("quorum", "token-sign", "list-quorum-values", "--cluster-id", clone, as_user=ADMIN)
+            self.assertEqual((values["user"], values["quorum"], self.names(clone)), (2, 2, {"admin2", "carol"}))
+
+        self.prepare = declare
+        self.check_breaks(signing.recipe("guarded-source", make_guarded), ("kill", "full"), ["apply", "estate.json"],
+                          check)
 
     # Tests of `localhsm snapshot load`.
 

@@ -293,7 +293,7 @@ class CloneTest(ApplyTest):
                          [("ci", "cluster"), ("clone", "cluster"), *[("ci", "user")] * 3, ("ci", "key"),
                           *[("ci", "quorum-value")] * 2, ("clone", "user")])
         differences = self.estate.run("localhsm", "compare", "ci", "clone").data["differences"]
-        self.assertEqual({each["kind"] for each in differences}, {"user", "quorum-value"})
+        self.assertEqual({each["kind"] for each in differences}, {"user"})
         self.assertEqual([each["name"] for each in differences if each["kind"] == "user"], ["carol"])
         self.assertEqual(self.apply(self.source, self.clone)[:2], (0, 0))
 
@@ -311,6 +311,56 @@ class CloneTest(ApplyTest):
             refusal = self.run_apply([self.source, {**self.clone, **fields}]).data
             self.assertIn(message, refusal)
             self.assertNotIn("Earlier changes", refusal)
+
+
+class CloneQuorumTest(ApplyTest):
+    def setUp(self):
+        super().setUp()
+        self.estate.lab_command("set", "password-cost", "fast")
+        admins = [{"username": f"admin{number}", "role": "admin", "password": lab.PASSWORD} for number in (2, 3)]
+        self.source = cluster(fields={"hsms": 1, "users": admins, "quorum-values": {"user": 3, "cluster": 2}})
+
+    def clone(self, name, values=None, source="ci"):
+        return cluster(fields={"name": name, "source": source, "hsms": 1, "quorum-values": values or {}})
+
+    def as_admin(self, name, *words):
+        target = next(each for each in self.estate.lab_command("status").data["clusters"] if each["name"] == name)
+        return self.estate.ask(*words, "--cluster-id", target["cluster-id"], as_user=lab.ADMIN)
+
+    def values(self, name):
+        values = self.as_admin(name, "quorum", "token-sign", "list-quorum-values")
+        return values["user"], values["quorum"], values["cluster"]
+
+    def test_omitted_values_are_inherited_but_user_never_exceeds_quorum(self):
+        clusters = (self.source, self.clone("same"), self.clone("lower", {"quorum": 2}),
+                    self.clone("higher", {"user": 3}, "lower"))
+        self.apply(*clusters)
+        self.assertEqual(self.apply(*clusters)[:2], (0, 0))
+        self.assertEqual([self.values(each["name"]) for each in clusters[1:]], [(3, 1, 2), (2, 2, 2), (3, 3, 2)])
+        clusters[1]["users"].append(CloneTest.CAROL)
+        self.assertIn("requires approval from 3 admins", self.run_apply(clusters).data)
+
+    def test_clone_that_declares_no_quorum_can_get_users_later(self):
+        clone = self.clone("clone", {"user": 1})
+        self.apply(self.source, clone)
+        clone["users"].append(CloneTest.CAROL)
+        self.assertEqual(self.apply(self.source, clone)[:2], (1, 0))
+
+    def test_existing_clone_keeps_the_values_that_the_file_omits(self):
+        self.apply(self.source, self.clone("clone", {"user": 1, "cluster": 1}))
+        self.assertEqual(self.apply(self.source, self.clone("clone"))[:2], (0, 0))
+        self.assertEqual(self.values("clone"), (1, 1, 1))
+
+    def test_rejected_value_leaves_no_unfinished_clone(self):
+        self.apply(self.source)
+        clone = self.clone("clone", {"cluster": 5})
+        clone["users"].append({**CloneTest.CAROL, "role": "admin"})
+        refusal = self.run_apply([self.source, clone]).data
+        self.assertEqual(refusal.count("clusters[1]"), 1, refusal)
+        self.assertNotIn("Earlier changes", refusal)
+        self.assertEqual(len(os.listdir(os.path.join(self.estate.home, "user-keys"))), 1)
+        self.assertEqual(self.apply(self.source, {**clone, "quorum-values": {"cluster": 4}})[0], 3)
+        self.assertEqual(self.values("clone"), (3, 1, 4))
 
 
 class CertificateStorageTest(ApplyTest):
