@@ -181,6 +181,20 @@ class PolicyTest(EndpointTest):
         self.assertEqual([policy(allow(Principal={"AWS": order})) for order in (names[::-1], names)],
                          [json.loads(self.call("GetKeyPolicy", KeyId=key)["Policy"]) for _ in range(2)])
 
+    def test_a_reordered_policy_can_be_put_again(self):
+        self.calls("off")
+        names = [IAM + "root", IAM + "role/app"]
+        # Indenting the second policy would make it longer than a request allows.
+        for values, start in (["\u00e9", "\u0141", "\u2013", "\U0001f511", "\\u0141"], ""), ([""] * 10000, "\n"):
+            def naming(order, values=values):
+                return policy(allow(), allow(Principal={"AWS": order}, Condition={"StringEquals": {"a:b": values}}))
+
+            key, _ = self.make(Policy=start + json.dumps(naming(names)))
+            for order in names[::-1], names:
+                text = self.call("GetKeyPolicy", KeyId=key)["Policy"]
+                self.call("PutKeyPolicy", KeyId=key, Policy=text)
+                self.assertEqual(naming(order), json.loads(text))
+
     @sharing.local_only("a read-only mount doesn't affect the database")
     def test_a_read_only_estate_returns_the_principals_in_their_stored_order(self):
         if "root" not in namespaces.WITH_MOUNTS:
