@@ -222,6 +222,25 @@ class ErrorsTest(EndpointTest):
         self.assertIn("would have succeeded", dry_run)
         self.assertNotIn("wait", dry_run)
 
+    def test_a_permanent_key_state_gets_no_advice_to_wait(self):
+        def hint(*words):
+            return self.estate.run("localhsm", "kms", *words, env={"LOCALHSM_ERROR_DETAIL": "1"}).stderr
+
+        doomed, _ = self.make()
+        self.estate.write("blob", self.kms.encrypt(KeyId=doomed, Plaintext=b"a")["CiphertextBlob"])
+        self.kms.schedule_key_deletion(KeyId=doomed)
+        key = self.estate.lab_command("kms", "create-key", "--multi-region", "--region",
+                                      "eu-west-1").answer["KeyMetadata"]["KeyId"]
+        self.estate.lab_command("set", "lag", "realistic")
+        self.addCleanup(self.estate.lab_command, "set", "lag", "none")
+        self.estate.lab_command("kms", "replicate-key", "--key-id", key, "--region", "eu-west-1",
+                                "--replica-region", "us-east-1")
+        self.assertIn("is still being created", hint("disable-key", "--key-id", key))
+        for words in ("decrypt", "--ciphertext-blob", "fileb://blob"), ("cancel-key-deletion", "--key-id", key):
+            refusal = hint(*words)
+            self.assertIn("pending deletion", refusal)
+            self.assertNotIn("wait", refusal)
+
     def test_invalid_contexts_tags_digests_and_principals(self):
         def tag(text):
             return {"KeyId": self.aes, "Tags": [{"TagKey": "a", "TagValue": text}]}

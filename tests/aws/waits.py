@@ -199,6 +199,8 @@ class DefaultLagTest(EndpointTest):
         for words in (("cloudhsmv2", "create-hsm", *self.target, "--availability-zone", "us-east-1f"),
                       ("cloudhsmv2", "delete-cluster", *self.target),
                       ("cloudhsmv2", "delete-cluster", "--cluster-id", "cluster-22222222222"),
+                      ("cloudhsmv2", "modify-cluster", *self.target, "--hsm-type", "hsm1.medium"),
+                      ("cloudhsmv2", "modify-cluster", *self.target, "--hsm-type", "hsm2m.medium"),
                       ("kms", "disable-key", "--key-id", "1234abcd-12ab-34cd-56ef-1234567890ab")):
             self.assertNotRegex(self.hint(*words), "wait|is still", words)
 
