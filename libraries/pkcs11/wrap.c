@@ -114,6 +114,9 @@ static struct result unwrap(struct session *session, const struct wrap_parameter
 	if (rc == ERR_UNWRAP_FAILED && parameters->mechanism == WRAP_AES_GCM &&
 	    gcm_iv_is_zero(parameters->iv))
 		return gcm_refuse_zero_iv(&err);
+	/* The wrapped RSA key is too short, so the template isn't at fault. */
+	if (rc == ERR_KEY_SIZE && err.number != 0)
+		return with_code(refuse_error(&err), CKR_WRAPPED_KEY_INVALID);
 	switch (rc) {
 	case ERR_KEY_NOT_SINGLE:
 		return refuse_handle(CKR_UNWRAPPING_KEY_HANDLE_INVALID, unwrapping);

@@ -104,7 +104,7 @@ MUST_CHECK int crypto_public_of_private(
  * (2048..4096 bits, two primes) or EC key on a supported curve, Ed25519 among them, that is
  * consistent with itself. PKCS#8 may be of version 2 (RFC 5958); a public key in it must belong to
  * the private one. Private keys are rewritten in place to the canonical encoding above.
- * ERR_UNWRAP_FAILED.
+ * ERR_UNWRAP_FAILED, or ERR_KEY_SIZE for an intact RSA key that is too short.
  */
 MUST_CHECK int crypto_check_material(
     enum key_type type, enum key_class class, struct secret *material, struct error *err);

@@ -230,7 +230,9 @@ static int store_public(EVP_PKEY *key, struct bytes *spki, struct error *err)
 {
 	int rc;
 
-	if (key && EVP_PKEY_is_a(key, "RSA") && !crypto_is_rsa(key))
+	if (key && crypto_check_rsa_minimum(key, ERR_KEY_NUMBERS, err) != 0)
+		rc = ERR_KEY_NUMBERS;
+	else if (key && EVP_PKEY_is_a(key, "RSA") && !crypto_is_rsa(key))
 		rc = refuse(err, "the modulus must be 2048 to 4096 bits long, and the exponent at "
 				 "most 64 bits long");
 	else if (key && crypto_is_consistent(key, KEY_CLASS_PUBLIC))

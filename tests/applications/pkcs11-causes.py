@@ -173,6 +173,28 @@ class CauseTest(p.Pkcs11Case):
             (ck.KEY_TYPE_INCONSISTENT, "must be an AES key",
              lambda: session.run("Encrypt", Mechanism(p.ECB), private, bytes(16))))
 
+    def test_a_short_rsa_key_is_reported_with_its_size(self):
+        def openssl(line, data=b""):
+            return subprocess.run(["openssl", *line.split()], input=data, capture_output=True, check=True).stdout
+
+        def unwrap(data):
+            wrapped = openssl(f"enc -id-aes256-wrap-pad -K {'00' * 32} -iv A65959A6", data)
+            return lambda: self.session.unwrap(Mechanism(p.ZERO_PAD), wrapping, wrapped, kind)
+
+        pem = openssl("genrsa -traditional 1024")
+        der = openssl("pkcs8 -topk8 -nocrypt -outform DER", pem)
+        _, modulus, exponent, secret, *_ = map(bytes.fromhex,
+                                               re.findall(r"INTEGER +:(\w+)", openssl("asn1parse", pem).decode()))
+        kind = {ck.CLASS: ck.PRIVATE_KEY, ck.KEY_TYPE: ck.RSA}
+        public = {**kind, ck.MODULUS: modulus, ck.PUBLIC_EXPONENT: exponent}
+        wrapping = self.session.create({**p.AES_KEY, ck.VALUE: bytes(32), ck.UNWRAP: True})
+        cause = "the RSA key is 1024 bits long, but must be 2048"
+        self.check(
+            (ck.FUNCTION_FAILED, cause, lambda: self.session.create({**public, ck.PRIVATE_EXPONENT: secret})),
+            (ck.ATTRIBUTE_VALUE_INVALID, cause, lambda: self.session.create({**public, ck.CLASS: ck.PUBLIC_KEY})),
+            (ck.WRAPPED_KEY_INVALID, cause, unwrap(der)),
+            (ck.WRAPPED_KEY_INVALID, "Unwrap with the matching key", unwrap(der[:-1] + bytes([der[-1] ^ 1]))))
+
     def test_mechanisms(self):
         session, (public, private) = self.session, self.ec_pair()
         point = session.get(public, ck.EC_POINT)

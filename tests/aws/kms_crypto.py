@@ -275,6 +275,11 @@ class CryptoTest(EndpointTest):
                            m=b"m")
         self.assertEqual(mac, self.kms.generate_mac(KeyId=key, Message=b"m", MacAlgorithm="HMAC_SHA_256")["Mac"])
 
+    def test_a_short_rsa_key_is_reported_with_its_size(self):
+        key, _ = self.make(Origin="EXTERNAL", KeySpec="RSA_2048", KeyUsage="SIGN_VERIFY")
+        self.refused("IncorrectKeyMaterialException", "is a 1024-bit RSA key", self.bring, key=key,
+                     material=self.private_key("RSA", "rsa_keygen_bits:1024"), algorithm="RSA_AES_KEY_WRAP_SHA_256")
+
     def test_invalid_imports_are_rejected(self):
         p256 = {"Origin": "EXTERNAL", "KeySpec": "ECC_NIST_P256", "KeyUsage": "SIGN_VERIFY"}
         (key, _), (other, _) = self.make(**p256), self.make(**p256)

@@ -79,9 +79,6 @@ def rsa_keys(openssl):
          wide_secret % (first - 1), wide_secret % (second - 1), numbers[7]])
     yield "bytes behind the RSAPrivateKey", "rsa-private", der.private(
         "rsaEncryption", der.sequence(der.number(0), *map(der.number, numbers)) + bytes(8))
-    openssl.run("genpkey", "-quiet", "-algorithm", "RSA", "-pkeyopt", "rsa_keygen_bits:1024", "-out",
-                "rsa-1024.pem")
-    yield "RSA-1024", "rsa-private", openssl.pkcs8("rsa-1024")
     openssl.run("genpkey", "-quiet", "-algorithm", "RSA", "-pkeyopt", "rsa_keygen_bits:2048", "-pkeyopt",
                 "rsa_keygen_primes:3", "-out", "rsa-three-primes.pem")
     yield "RSA-2048 of three primes", "rsa-private", openssl.pkcs8("rsa-three-primes")

@@ -185,7 +185,7 @@ static const struct {
 	const char *pkcs8;
 } odd_keys[] = {
     {KEY_EC, explicit_p256},
-    {KEY_RSA, rsa_1024},
+    {KEY_EC, rsa_1024},
     {KEY_RSA, rsa_three_primes},
     {KEY_EC, p192},
     {KEY_EC, brainpool},
@@ -203,6 +203,19 @@ START_TEST(odd_keys_are_refused)
 	    crypto_check_material(odd_keys[_i].type, KEY_CLASS_PRIVATE, &material, &err),
 	    ERR_UNWRAP_FAILED);
 	ck_assert_str_eq(err.text, error_text(ERR_UNWRAP_FAILED));
+	secret_done(&material);
+}
+END_TEST
+
+START_TEST(short_rsa_key_is_refused_with_its_size)
+{
+	struct secret material = SECRET_INIT;
+	struct error err = ERROR_INIT;
+
+	set_base64(&material, rsa_1024);
+	ck_assert_int_eq(
+	    crypto_check_material(KEY_RSA, KEY_CLASS_PRIVATE, &material, &err), ERR_KEY_SIZE);
+	ck_assert_ptr_nonnull(strstr(err.text, "1024 bits long"));
 	secret_done(&material);
 }
 END_TEST
@@ -506,6 +519,7 @@ int main(void)
 	tcase_add_loop_test(tests, rsa_refuses, 0, ARRAY_LENGTH(bad_rsa_pairs));
 	tcase_add_loop_test(tests, symmetric_material, 0, ARRAY_LENGTH(symmetric_lengths));
 	tcase_add_loop_test(tests, odd_keys_are_refused, 0, ARRAY_LENGTH(odd_keys));
+	tcase_add_test(tests, short_rsa_key_is_refused_with_its_size);
 	tcase_add_test(tests, ed25519_material);
 	tcase_add_loop_test(tests, private_length, 0, ARRAY_LENGTH(private_lengths));
 	tcase_add_test(tests, points_are_made_canonical);
