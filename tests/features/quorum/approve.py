@@ -157,7 +157,8 @@ class ApproveTest(SigningTest):
         self.assertEqual(self.approve(), (["alice", "bob"], 0))
         self.session.must("key set-attribute --filter attr.label=k --name id --value 0x01 --approval token")
         self.begin(None, LOGIN_ADMIN, f"{GENERATE} user")
-        self.refuses("alice can't sign the token. The user is not an admin", "--as", "alice")
+        for name in "alice", "carol":
+            self.refuses(f"{name} can't sign the token. The user is not an admin", "--as", name)
 
     def test_approvers_without_signing_keys_are_told_to_register(self):
         self.estate = self.lab.estate("hsm2m")
@@ -337,6 +338,15 @@ class SignTokenTest(SigningTest):
             text = self.estate.read("token").decode()
         self.assertIn('"note": "grün"', text)
         self.session.must(CREATE)
+
+    def test_a_full_temporary_directory_is_reported(self):
+        self.begin(OFFICERS, LOGIN_ADMIN, f"{GENERATE} user")
+        before = self.estate.read("token")
+        # With this limit, every write to a file fails, as it would on a full disk.
+        result = self.estate.shell(
+            f"(trap '' XFSZ; ulimit -f 0; sh {SIGN_TOKEN} bob.key token admin admin) 2>&1 | cat", check=False)
+        self.assertIn("Cannot write to a temporary file", result.stdout)
+        self.assertEqual(self.estate.read("token"), before)
 
     def sign_during(self, change):
         """Signs as admin, and runs 'change' while openssl waits for the key, as it would for a passphrase."""
