@@ -177,8 +177,10 @@ static int encode_key(EVP_PKEY *key, enum key_class class, struct pem_key *found
 						  : KEY_EC;
 	found->reference = class == KEY_CLASS_PRIVATE ? reference_in(key, found->type) : 0;
 	found->is_supported = crypto_is_rsa(key) || crypto_is_dsa(key) || crypto_is_ec(key);
-	if (found->reference != 0 || !found->is_supported)
+	if (found->reference != 0)
 		return 0;
+	if (!found->is_supported)
+		return crypto_check_rsa_minimum(key, ERR_KEY_SIZE, err);
 	if (class == KEY_CLASS_PRIVATE)
 		return crypto_store_private(key, der, err);
 	rc = crypto_make_canonical(key) ? crypto_store_public(key, &spki, err)

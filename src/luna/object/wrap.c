@@ -76,6 +76,10 @@ static int decrypt_material(const struct luna_use *use, struct luna_object *key,
 	bytes_wipe(&plain);
 	if (rc == ERR_MEMORY || (fits && rc == 0))
 		return rc;
+	if (fits && rc == ERR_KEY_SIZE)
+		return luna_refuse(err, LUNA_CKR_WRAPPED_KEY_INVALID,
+		    "the wrapped RSA key is %d bits long, but must be at least 2048 bits long",
+		    err->number);
 	return luna_refuse(err, LUNA_CKR_WRAPPED_KEY_INVALID,
 	    "the key can't be unwrapped; check the mechanism, the unwrapping key, and the wrapped "
 	    "key's type and length");

@@ -241,7 +241,7 @@ class KnownKeyTest(ApplyTest):
                 (secret_key("aes", {"material-file": "absent"}), "No such file"),
                 (secret_key("generic-secret", {"material": encode(bytes(801))}), "is 801, but"),
                 (key_pair("rsa", {"material-file": "ec.pem"}), "must be an RSA private key"),
-                (key_pair("rsa", {"material-file": "rsa1024.pem"}), "2048 to 4096 bits"),
+                (key_pair("rsa", {"material-file": "rsa1024.pem"}), "1024 bits long, but must be 2048 to 4096 bits"),
                 (key_pair("ec", {"material-file": "p192.pem"}), "must be an EC private key"),
                 (key_pair("ec", {"material": encode(b"\x30\x03abc")}), "must be an EC private key"),
                 (key_pair("ec", {"material-file": "ec.pem", "curve": "secp384r1"}), "uses the curve secp256r1"),
