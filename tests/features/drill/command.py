@@ -4,6 +4,7 @@
 import json
 import os
 import pathlib
+import re
 import shlex
 import signal
 import subprocess
@@ -19,6 +20,7 @@ from namespaces import MACHINES
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 ONE_TRIAL = ("--only", "user-create:1:throttled")
+TWO_JOBS = ("--jobs", "2", "--only", "user-create:1:throttled,user-create:1:lost-answer")
 # Only strict mode rejects this request (the leniency KMS_IMPORTED_ROTATION_STATUS).
 DOUBTFUL = """key=$(localhsm kms create-key --origin EXTERNAL --key-spec HMAC_256 --key-usage GENERATE_VERIFY_MAC \\
     --query KeyMetadata.KeyId --output text) && localhsm kms get-key-rotation-status --key-id $key"""
@@ -57,6 +59,41 @@ class CommandTest(DrillCase):
     def test_rerun_sees_the_files_of_the_failed_run(self):
         trial, = self.drill("[ ! -e began ] || exit 7; touch began; carol", *ONE_TRIAL).values()
         self.assertEqual((trial["verdict"], [run["status"] for run in trial["runs"]]), ("stuck", [1, 7]))
+
+    def test_trials_run_one_at_a_time_if_they_compete_for_a_lock(self):
+        # The third run keeps the lock until the fourth has missed it, so the two parallel trials always meet.
+        script = """exec 9>"$OUTSIDE/lock"; flock -n 9 || { touch "$OUTSIDE/missed"; exit 0; }
+            echo >>"$OUTSIDE/runs"
+            [ "$(wc -l <"$OUTSIDE/runs")" != 3 ] || until [ -e "$OUTSIDE/missed" ]; do sleep 0.05; done
+            cloudhsm-cli user list | grep -q carol || carol"""
+        result = self.run_drill(script, *TWO_JOBS, env=self.env)
+        self.assertEqual((result.status, [trial["fault-met"] for trial in result.data["trials"]]), (0, [True, True]))
+        self.assertIn("one trial at a time", result.stderr)
+
+    def test_passing_drill_repeats_no_trial_and_a_real_failure_remains(self):
+        count = 'echo >>"$OUTSIDE/runs"\n'
+        trials = self.drill(count + "cloudhsm-cli user list | grep -q carol || carol", *TWO_JOBS, env=self.env)
+        self.assertEqual(len((self.outside / "runs").read_text()), 2 + sum(len(one["runs"]) for one in trials.values()))
+        result = self.run_drill("carol || :", *TWO_JOBS)
+        self.assertEqual((result.status, [trial["verdict"] for trial in result.data["trials"]]),
+                         (1, ["silent", "same"]))
+        self.assertNotIn("one trial at a time", result.stderr)
+
+    def test_each_run_shows_only_the_lines_that_it_added_to_its_logs(self):
+        self.estate.write("job.log", "an older line\n")
+        trial, = self.drill("""echo secret >>passwords; echo begun >last.log; echo printed | tee -a tee.log
+            carol >/dev/null && echo done >>job.log || { echo failed >>job.log; exit 1; }""", *ONE_TRIAL).values()
+        for run, line in zip(trial["runs"], ("failed", "done"), strict=True):
+            self.assertCountEqual(re.findall(r"(?m)^==> .*?([\w.]+) <==\n(.*)", run["output"]),
+                                  [("job.log", line), ("last.log", "begun"), ("error", "printed")])
+            self.assertNotRegex(run["output"], "older|secret")
+        self.assertNotIn("failed", trial["runs"][1]["output"].splitlines())
+
+    def test_log_of_a_failed_baseline_is_shortened_and_escaped_like_other_output(self):
+        result = self.run_drill(r"exec >job.log; seq 10000 19999; printf 'no \033[31mluck'; exit 3")
+        self.assertRegex(result.data, "last message was .*luck.* changes your real files")
+        self.assertRegex(result.stderr, r"(?s)job\.log <==.*19999")
+        self.assertNotRegex(result.stderr, "\033|19000")
 
     def test_paths_in_arguments_resolve_correctly_in_the_private_copy(self):
         os.mkdir(self.estate.path("inner"))

@@ -23,7 +23,7 @@ class ServiceTest(ServiceCase):
         self.assertEqual("....[xxxxxxxx]" + "." * 11, lines["outage"])
         self.assertEqual("....[]x" + "." * 11, lines["idle-outage"])
         self.assertEqual("....[Rxxxx]" + "." * 11, lines["start-in-outage"])
-        self.assertIn("alice was locked out", result.stdout)
+        self.assertIn("No user was locked out", result.stdout)
 
         tests = [case.get("name") for case in ElementTree.parse(self.estate.path("drill.xml")).iter("testcase")]
         self.assertLessEqual({*lines, "outage+" + LOGIN_GUESS}, set(tests))
@@ -38,6 +38,12 @@ class ServiceTest(ServiceCase):
         self.assertEqual(["no-recovery"], self.causes())
         self.assertIn("create your session keys again", self.report["findings"][0]["advice"])
         self.assertIn("CKR_KEY_HANDLE_INVALID", trials["idle-outage"]["errors"])
+
+    def test_service_that_retries_a_rejected_pin_fails(self):
+        result = self.run_service("retries-pin", "--only", "password", "--output", "text")
+        self.assertEqual(1, result.status, result)
+        self.assertRegex(" ".join(result.stdout.split()),
+                         r"the service locked its user out in 1 of 1 .*alice was locked out \(problem 1\).*Don't retry")
 
     def test_only_option_shows_the_last_lines_of_the_log(self):
         result = self.run_service("verbose", "--only", "load", "--output", "text")

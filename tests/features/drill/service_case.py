@@ -8,23 +8,29 @@ from drill_case import DrillCase
 from lab import ALICE
 
 # The arguments are the names of the service's bugs, the paths of libraries to load, and a TCP port to use instead of a
-# Unix socket. A service without bugs reconnects after an error.
+# Unix socket. A service without bugs reconnects after an error, unless its PIN was rejected.
 SERVICE = """
 import ctypes, os, socket, sys, time
 import cryptoki as ck
 bugs = sys.argv[1:]
 libraries = [ctypes.CDLL(path) for path in bugs if path.endswith(".so")]
 module = ck.Module(os.environ["PKCS11_MODULE"])
-session = key = None
+session = key = rejection = None
 
 def connect():
-    global session, key
+    global session, key, rejection
+    if rejection and "retries-pin" not in bugs:
+        raise rejection
     if session is None:
         module.ask("C_Initialize", None)
         session = module.open()
     if "insists" not in bugs:
         session.ask("C_Logout")
-    session.login(os.environ["CLOUDHSM_PIN"])
+    try:
+        session.login(os.environ["CLOUDHSM_PIN"])
+    except ck.Refused as error:
+        rejection = error if error.code == 0xA0 else None  # CKR_PIN_INCORRECT
+        raise
     if key is None or "one-key" not in bugs:
         key = session.generate(0x1080, {ck.VALUE_LEN: 32, ck.ENCRYPT: True, ck.TOKEN: "logs-in-once" in bugs})
 

@@ -8,13 +8,26 @@ import pathlib
 import signal
 import socket
 import subprocess
+import sys
 
 import lab
 import signing
 from namespaces import WITH_MOUNTS, WITHOUT_MOUNTS, one_of
-from service_case import LOGIN_GUESS, REQUEST, ServiceCase
+from service_case import LOGIN_GUESS, REQUEST, SERVICE, ServiceCase
 
 SOON = ("--recover-within", "1s")
+WORKERS = """
+import socket, subprocess
+server = socket.socket(socket.AF_UNIX)
+server.bind("socket")
+server.listen()
+while True:
+    with server.accept()[0] as caller:
+        caller.recv(1000)
+        status = subprocess.call("cloudhsm-cli key wrap aes-no-pad --payload-filter attr.label=data "
+                                 "--wrapping-filter attr.label=kek".split())
+        caller.sendall(b"HTTP/1.0 %d -\\r\\n\\r\\n" % (500 if status else 200))
+"""
 
 
 def processes_with(argument):
@@ -78,6 +91,21 @@ class SupervisionTest(ServiceCase):
         self.assertEqual("recovered", trial["verdict"])
         self.assertEqual(trial["exits"] + 1, trial["restarts"])
         self.assertIn("The service exited in 1 scenario: start-in-outage.", self.report["summary"])
+
+    def test_lockout_by_many_workers_is_a_warning(self):
+        # Each worker is a new process, which tries the PIN once.
+        self.estate.write("workers.py", WORKERS)
+        result = self.estate.run("localhsm", "drill", "--only", "password", "--request", REQUEST, "--", sys.executable,
+                                 "workers.py", env=self.environment(), timeout=280)
+        trial, = result.data["trials"]
+        self.assertEqual((0, "same", "alice"), (result.status, trial["verdict"], trial["locked-user"]))
+
+    def test_log_of_a_service_that_stays_down_is_shown(self):
+        self.estate.write("service.py", SERVICE)
+        result = self.estate.run("localhsm", "drill", "--only", "idle-outage", "--recover-within", "1s", "--request",
+                                 REQUEST, "--", "sh", "-c", f"exec {sys.executable} service.py one-key >service.log",
+                                 env=self.environment(), timeout=280)
+        self.assertRegex(result.data["trials"][0]["runs"][0]["output"], r"service\.log <==\nC_\w+ returned")
 
     def test_dead_workers_fail_although_most_requests_succeed(self):
         result = self.run_service("dead-workers", "--only", "throttle", "--requests", "16", *SOON, "--output", "text",
