@@ -43,7 +43,7 @@ class ServiceTest(ServiceCase):
         result = self.run_service("retries-pin", "--only", "password", "--output", "text")
         self.assertEqual(1, result.status, result)
         self.assertRegex(" ".join(result.stdout.split()),
-                         r"the service locked its user out in 1 of 1 .*alice was locked out \(problem 1\).*Don't retry")
+                         r"alice was locked out \(problem 1\).*Don't retry.*the service locked its user out in 1 of 1 ")
 
     def test_only_option_shows_the_last_lines_of_the_log(self):
         result = self.run_service("verbose", "--only", "load", "--output", "text")

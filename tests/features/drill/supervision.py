@@ -103,7 +103,7 @@ class SupervisionTest(ServiceCase):
     def test_log_of_a_service_that_stays_down_is_shown(self):
         self.estate.write("service.py", SERVICE)
         result = self.estate.run("localhsm", "drill", "--only", "idle-outage", "--recover-within", "1s", "--request",
-                                 REQUEST, "--", "sh", "-c", f"exec {sys.executable} service.py one-key >service.log",
+                                 REQUEST, "--", "sh", "-c", f"exec {sys.executable} service.py one-key >>service.log",
                                  env=self.environment(), timeout=280)
         self.assertRegex(result.data["trials"][0]["runs"][0]["output"], r"service\.log <==\nC_\w+ returned")
 
