@@ -11,7 +11,7 @@ foreach name, pages : {
     'docs/fidelity': 0, 'docs/performance': 0, 'docs/upgrading': 0},
   'migration': {'docs/twin': 0, 'docs/plan': 0, 'docs/migrating': 1, 'docs/runbook': 0,
     'docs/report': 0, 'docs/verify': 0},
-  'run': {'docs/run': 2, 'docs/ci': 4, 'docs/containers': 3, 'docs/drill': 0},
+  'run': {'docs/run': 2, 'docs/ci': 4, 'docs/containers': 3, 'docs/drill': 1},
   'aws': {'docs/kms': 0, 'docs/scripts': 1, 'docs/aws': 2},
   'softhsm': {'docs/softhsm': 1},
   'applications': {'docs/applications': 5, 'docs/importing': 0, 'docs/services': 1, 'docs/parity': 9},
