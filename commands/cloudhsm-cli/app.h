@@ -11,7 +11,6 @@
 
 #include "base/attributes.h"
 #include "commands/common/journal-entry.h"
-#include "localhsm/cluster-name.h"
 #include "localhsm/host.h"
 
 #include <stddef.h>
@@ -25,7 +24,7 @@ struct hint_reader;
 
 /*
  * The default interactive prompt. If several clusters are configured, the prompt changes to
- * "user@cluster-id (name) > " after the user logs in.
+ * "user@cluster-id > " after the user logs in.
  */
 #define APP_PROMPT "aws-cloudhsm > "
 
@@ -47,9 +46,6 @@ struct app {
 	char *cluster_id;           /* The value of 'interactive --cluster-id', or NULL. */
 	struct connection *session; /* The connection to the session's default cluster. */
 	char *history_path;
-	/* The name of the session's default cluster, or "" if it has none that fits in the prompt.
-	 */
-	char cluster_name[CLUSTER_NAME_MAX + 1];
 
 	const struct command *command; /* The current or most recent command, or NULL. */
 	/* The connections that the current command uses. They are owned by 'host.client'. */

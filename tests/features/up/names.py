@@ -173,12 +173,12 @@ class NamesTest(LabTest):
             self.assertIn(f"{self.blue} (blue)", result.stderr)
             self.assertNotIn("no cluster", result.stderr)
 
-    def test_session_shows_names_in_the_prompt_and_in_completions(self):
+    def test_session_shows_names_in_completions_but_not_in_the_prompt(self):
         green = self.clone()
         with self.terminal("cloudhsm-cli", "interactive", "--cluster-id", green) as terminal:
             terminal.expect("aws-cloudhsm > ")
             terminal.line(LOGIN_ADMIN)
-            terminal.expect(rf"admin@{green} \(green\) > ")
+            terminal.expect(f"admin@{green} > ")
             terminal.send("user list --cluster-id cluster-\t\t")
             terminal.expect(rf"{self.blue} \(blue\)")
         self.assertIn(f"{green}\tgreen\n", self.estate.cli("__describe", "user", "list", "--cluster-id", "").stdout)
