@@ -41,6 +41,7 @@ struct run_summary {
 	pid_t command;
 	bool is_turned_off[RISK_COUNT];
 	struct bytes pending;      /* One line for each operation that is still in progress. */
+	bool has_pending_rotation; /* True if one of those operations is a KMS key's rotation. */
 	struct bytes wrong_region; /* The text from wrong_region_explain(), which can be empty. */
 	run_print_fn *print;
 	void *context;
