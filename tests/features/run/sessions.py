@@ -108,6 +108,26 @@ class SessionsTest(LabTest):
         self.passes(on(source, CHANGE) + f"configure-cli --cluster-id {source}\n" +
                     session(LOGIN_ADMIN, CREATE, CHANGE, program=f"cloudhsm-cli interactive --cluster-id {source}"))
 
+    def test_a_retry_can_add_an_approval_or_come_from_another_admin(self):
+        self.estate = self.lab.estate("none")
+        self.estate.up("source", "--admins", "2", "--quorum", "2")
+        users = self.estate.cli("user", "list").data["users"]
+        other = next(user["username"] for user in users if user["role"] == "admin" and user["username"] != "admin")
+
+        def approved(admin, line):
+            login = LOGIN_ADMIN.replace("--username admin", f"--username {admin}")
+            return f"""rm -f token; {{
+                printf '%s\\n' '{login}' 'quorum token-sign generate --service user --token token'
+                for _ in $(seq 1200); do test -s token && break; sleep 0.1; done
+                localhsm approve token >/dev/null
+                echo '{line}'
+            }} | cloudhsm-cli interactive"""
+
+        refused = session(LOGIN_ADMIN, CREATE) + "\n"
+        self.fails(refused + approved("admin", CREATE.replace("carol", "dave") + " --approval token"), "'user create'")
+        self.passes(refused + approved("admin", f"{CREATE} --approval token"))
+        self.passes(session(LOGIN_ADMIN, CHANGE) + "\n" + approved(other, f"{CHANGE} --approval=token"))
+
     def test_client_sdk_3(self):
         self.estate = self.lab.estate("sdk3")
         login = f"loginHSM CO admin {PASSWORD}"
