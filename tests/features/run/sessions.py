@@ -6,9 +6,10 @@ import sys
 
 import lab
 import sanitizers
-from lab import LOGIN_ALICE, PASSWORD, LabTest
+from lab import ALICE, LOGIN_ALICE, PASSWORD, LabTest
 
 LOGIN_ADMIN = f"login --username admin --role admin --password {PASSWORD}"
+LOGIN_BOB = LOGIN_ALICE.replace("alice", "bob")
 CREATE = f"user create --username carol --role crypto-user --password {PASSWORD}"
 CHANGE = f"user change-password --username carol --role crypto-user --password {PASSWORD}"
 GENERATE = "key generate-symmetric aes --key-length-bytes 32 --label data"
@@ -127,6 +128,14 @@ class SessionsTest(LabTest):
         self.fails(refused + approved("admin", CREATE.replace("carol", "dave") + " --approval token"), "'user create'")
         self.passes(refused + approved("admin", f"{CREATE} --approval token"))
         self.passes(session(LOGIN_ADMIN, CHANGE) + "\n" + approved(other, f"{CHANGE} --approval=token"))
+
+    def test_deleting_another_users_key_by_reference_is_not_already_done(self):
+        reference = self.estate.cli(*GENERATE.split(), as_user=ALICE).data["key"]["key-reference"]
+        by_reference = f"key delete --filter key-reference={reference}"
+        self.fails(session(LOGIN_BOB, by_reference), "'key delete' .*\n.*\n  Fix: .*belongs to alice")
+        self.passes(session(LOGIN_BOB, DELETE))
+        for _ in range(2):
+            self.passes(session(LOGIN_BOB, by_reference, "logout", LOGIN_ALICE, by_reference))
 
     def test_client_sdk_3(self):
         self.estate = self.lab.estate("sdk3")
