@@ -137,6 +137,15 @@ class SessionsTest(LabTest):
         for _ in range(2):
             self.passes(session(LOGIN_BOB, by_reference, "logout", LOGIN_ALICE, by_reference))
 
+    def test_a_user_who_was_created_with_another_password_is_not_already_done(self):
+        other = CREATE.replace(PASSWORD, "Other-passw0rd")
+        self.passes(session(LOGIN_ADMIN, CREATE, CREATE))
+        self.fails(session(LOGIN_ADMIN, other, CHANGE.replace("carol", "bob")), "'user create' .*\n.*already exists")
+        self.passes(session(LOGIN_ADMIN, other, "user delete --username carol --role crypto-user", other))
+        self.passes(session(LOGIN_ADMIN, CREATE, CHANGE.replace("carol", "Carol")))
+        # Provisioning may run again after the initial password has been changed.
+        self.passes(session(LOGIN_ADMIN, other))
+
     def test_client_sdk_3(self):
         self.estate = self.lab.estate("sdk3")
         login = f"loginHSM CO admin {PASSWORD}"
@@ -145,7 +154,7 @@ class SessionsTest(LabTest):
         self.fails(session(login, f"changePswd CU carol {PASSWORD}", "y", "I", "I", "quit", program=CMU) +
                    " | tee log", "'changePswd'")
         self.fails(session(login, "deleteUser CO alice", "I", "I", "quit", program=CMU), "'deleteUser'")
-        self.passes(session(login, f"createUser CU alice {PASSWORD}", "y", "I", "I",
+        self.passes(session(login, "createUser CU alice Other-passw0rd", "y", "I", "I",
                             "deleteUser CU carol", "I", "I", "logoutHSM", "logoutHSM", "quit", program=CMU))
 
 
