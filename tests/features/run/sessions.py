@@ -146,6 +146,31 @@ class SessionsTest(LabTest):
         # Provisioning may run again after the initial password has been changed.
         self.passes(session(LOGIN_ADMIN, other))
 
+    def test_a_success_with_another_users_own_key_is_not_a_retry(self):
+        rename = "key set-attribute --filter attr.label=data --name id --value 0x01"
+        as_alice = ("logout", LOGIN_ALICE, rename)
+        self.fails(session(LOGIN_BOB, rename, "logout", LOGIN_ALICE, GENERATE, rename), "'key set-attribute'")
+        self.passes(session(LOGIN_BOB, rename, *as_alice, "logout", LOGIN_BOB, GENERATE, rename, DELETE))
+        # Once the key is shared, the error calls for its owner.
+        self.passes(session(LOGIN_ALICE, SHARE, "logout", LOGIN_BOB, rename, *as_alice))
+
+    def test_another_admins_registration_is_not_a_retry(self):
+        self.estate.shell(session(LOGIN_ADMIN, CREATE.replace("crypto-user", "admin")))
+        self.estate.shell("openssl genrsa 2048 | tee carol.key | openssl pkey -pubout -out carol.pub")
+        generate = "quorum token-sign generate --service registration --token token"
+        register = "user change-quorum token-sign register --public-key carol.pub --signed-token token"
+        login = LOGIN_ADMIN.replace("--username admin", "--username carol")
+        self.fails(f"{session(LOGIN_ADMIN, register)}\n{session(login, generate)}\nsign-token token carol\n" +
+                   session(login, register), "'user change-quorum token-sign register'")
+
+    def test_a_success_as_the_user_that_the_error_called_for_is_a_retry(self):
+        trust = "key set-attribute --filter attr.label=data --name trusted --value true"
+        change = CHANGE.replace("carol", "bob")
+        generate = f"{GENERATE} --attributes wrap=true"
+        # Each line fails as nobody or as the wrong user, and later succeeds.
+        self.passes(session(generate, LOGIN_BOB, trust, LOGIN_ALICE, "logout", LOGIN_ALICE, generate, change,
+                            "logout", LOGIN_ADMIN, trust, change))
+
     def test_client_sdk_3(self):
         self.estate = self.lab.estate("sdk3")
         login = f"loginHSM CO admin {PASSWORD}"
