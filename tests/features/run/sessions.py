@@ -72,6 +72,25 @@ class SessionsTest(LabTest):
                        f"exec 3>deleted; rm deleted; {FAILING} >&3"):
             self.passes(script)
 
+    def test_a_reply_that_only_passes_through_filters_is_not_handled(self):
+        for ending in ("| cat", "| jq -c --arg e 1 .data | sed 's/^/hsm: /' | tr a-z A-Z | tail -n 5 >&2",
+                       "| jq . >/dev/null", "| tee reply | jq .; grep 'not exist' reply"):
+            self.fails(f"{FAILING} {ending}", UNKNOWN_USER)
+        self.estate.write("script", f"{FAILING} | jq .")
+        self.assertEqual(1, self.estate.shell("localhsm run --network -- bash script >log", check=False).status)
+
+    def test_a_filter_that_is_still_starting_is_followed(self):
+        # The second tee starts only after the session has printed its error.
+        self.estate.write("first", "")
+        busy = """until read -rd '' -u 3 text 3<first; [[ $text = *'not exist'* ]]; do :; done
+            for ((i = 0; i < 5000; i++)); do :; done"""
+        self.fails(f"{FAILING} | tee first | {{ {busy}; exec tee second; }}", UNKNOWN_USER)
+
+    def test_a_reply_can_be_captured_behind_a_filter(self):
+        for ending in ("| jq -se 'any(.error_code == 1)'", "| jq --exit-status . | cat", "| sed p | grep 'not exist'",
+                       "| cat >replies; grep 'not exist' replies"):
+            self.passes(f"{FAILING} {ending}")
+
     def test_capturing_is_not_advised_for_a_command_that_is_always_invalid(self):
         done = self.start(session(LOGIN_ADMIN, CHANGE, "key lsit"))
         self.assertEqual(1, done.status)
