@@ -45,7 +45,7 @@ struct run_summary {
 	struct bytes wrong_region; /* The text from wrong_region_explain(), which can be empty. */
 	run_print_fn *print;
 	void *context;
-	bool is_truncated; /* Output: true if some diagnostics couldn't be recorded. */
+	bool is_truncated; /* Output: true if a diagnostic that could fail the run might be lost. */
 	/* Output: true if 'fail_on' makes the run fail even if the command succeeded. */
 	bool reaches_threshold;
 	bool has_other_version; /* Output: true if the command loaded a library of another version.

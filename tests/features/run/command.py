@@ -125,6 +125,17 @@ class CommandTest(RunTest):
             self.assertEqual(status, done.status, done)
             self.assertRegex(done.stderr, text)
 
+    def test_a_mistake_still_counts_after_very_many_errors(self):
+        # A few long lines fill the record much faster than real errors would.
+        fill = r"""for _ in $(seq 64); do printf '%s\tcloudhsm-cli\t%1048576s\t\t\n' "$0" ''; done \
+            >>"$LOCALHSM_RUN_DIAGNOSTICS"; cloudhsm-cli key $1 >/dev/null 2>&1; true"""
+        for threshold, kind, command, status, text in (("mistake", "error", "list", 0, "^$"),
+                                                       ("mistake", "error", "lsit", 1, "Cause: .*'lsit'"),
+                                                       ("any", "withdrawal", "list", 125, "might be missing")):
+            done = self.run_it("--fail-on", threshold, "--", "sh", "-c", fill, kind, command)
+            self.assertEqual(status, done.status, done)
+            self.assertRegex(done.stderr, text)
+
     def test_command_inherits_signal_state_limits_and_descriptors(self):
         show = "grep -hE '^(SigIgn|SigBlk|Max core)' /proc/self/status /proc/self/limits; ls /proc/self/fd"
         # Stop the sanitizers from lowering the core dump limit before main() starts.
