@@ -56,9 +56,13 @@ class SessionsTest(LabTest):
         self.estate.write("lines", f"{LOGIN_ADMIN}\n{CHANGE}\n")
         from_python = "import subprocess, sys; subprocess.run(sys.argv[1:], input=open('lines').read(), text=True)"
         self.fails(shlex.join([sys.executable, "-Ic", from_python, program, "interactive"]), UNKNOWN_USER)
-        # Without its environment, a session can report errors only if the estate is temporary, as with --strict.
         cleared = ["env", "-i", *sanitizers.assignments(sanitizers.inherited()), program, "interactive"]
         self.fails(f"{shlex.join(cleared)} <lines", UNKNOWN_USER, "--strict")
+        places = 'LOCALHSM_HOME="$LOCALHSM_HOME" LOCALHSM_CLIENT="$LOCALHSM_CLIENT"'
+        own = f"env -i {places} {shlex.join(cleared[2:])} <lines"
+        self.fails(own, UNKNOWN_USER)
+        self.passes(f"replies=$({own}); [[ $replies = *'not exist'* ]]")
+        self.passes(f"localhsm run --network --fail-on never -- {own} 2>/dev/null")
         self.fails(f"exec >log; cloudhsm-cli interactive <<END\n{LOGIN_ADMIN}\n{CHANGE}\nEND", UNKNOWN_USER)
 
     def test_the_output_of_run_can_go_through_tee(self):
