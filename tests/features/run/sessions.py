@@ -87,13 +87,18 @@ class SessionsTest(LabTest):
         # The second tee starts only after the session has printed its error.
         self.estate.write("first", "")
         busy = """until read -rd '' -u 3 text 3<first; [[ $text = *'not exist'* ]]; do :; done
-            for ((i = 0; i < 5000; i++)); do :; done"""
+            for ((i = 0; i < 500; i++)); do :; done"""
         self.fails(f"{FAILING} | tee first | {{ {busy}; exec tee second; }}", UNKNOWN_USER)
 
     def test_a_reply_can_be_captured_behind_a_filter(self):
         for ending in ("| jq -se 'any(.error_code == 1)'", "| jq --exit-status . | cat", "| sed p | grep 'not exist'",
                        "| cat >replies; grep 'not exist' replies"):
             self.passes(f"{FAILING} {ending}")
+
+    def test_a_loop_captures_a_reply_although_its_body_runs_a_filter(self):
+        loop = 'while read -r line; do jq -n --arg line "$line" \'$line\'; done'
+        self.passes(f"{FAILING} | {loop}")
+        self.fails(f"{FAILING} | {{ sed -u p; true; }}", UNKNOWN_USER)
 
     def test_capturing_is_not_advised_for_a_command_that_is_always_invalid(self):
         done = self.start(session(LOGIN_ADMIN, CHANGE, "key lsit"))
