@@ -89,6 +89,14 @@ class CommandTest(DrillCase):
             self.assertNotRegex(run["output"], "older|secret")
         self.assertNotIn("failed", trial["runs"][1]["output"].splitlines())
 
+    def test_long_output_does_not_hide_a_log_and_a_binary_log_is_omitted(self):
+        script = r"""printf 'zip\0ped' >old.log; seq 100 130
+            [ ! -e begun ] && touch begun && carol >/dev/null && exit
+            seq 200 230 >>job.log; exit 4"""
+        output = self.run_drill(script, "--output", "text").stdout
+        self.assertRegex(output, r"(?s)job\.log <==[\s|]+223\n.*230\n.*standard output and error <==[\s|]+123\n")
+        self.assertNotIn("old.log <==", output)
+
     def test_log_of_a_failed_baseline_is_shortened_and_escaped_like_other_output(self):
         result = self.run_drill(r"exec >job.log; seq 10000 19999; printf 'no \033[31mluck'; exit 3")
         self.assertRegex(result.data, "last message was .*luck.* changes your real files")
