@@ -140,6 +140,13 @@ class OptionTest(TeamCase):
         self.verify(self.migrate())
         self.assertEqual(len(self.find(other, "bob", "ours")), 1)
 
+    def test_the_preflight_says_how_to_migrate_a_shared_key_that_has_a_namesake(self):
+        self.ask(self.source, "alice", *AES, "ours", "--share-crypto-users", "bob")
+        other = self.up()
+        self.add_user(other, "guest", "ours")
+        self.plan_it(other, *self.collect(self.source, other), "--leave-user", "bob", "guest")
+        self.assertRegex(self.failed_preflight(), '"ours": .*create that user on the destination')
+
     def test_our_keys_that_the_inventory_lacks_are_not_offered_for_exclusion(self):
         self.ask(self.source, "bob", *AES, "theirs")
         self.add_user(self.source, "carol", "hers")
