@@ -138,6 +138,7 @@ class World(worlds.World):
                 self.as_user("source", owner, f"key {command} --filter key-reference={reference}")
 
     def dismiss(self, name):
+        self.slipped_labels.update(self.own_keys(name).values())
         self.as_admin("source", "user", f"user delete --username {name} --role {self.roles[name]}")
 
     def reset_password(self, name, more=""):
@@ -183,7 +184,8 @@ class World(worlds.World):
         for side in before:
             now = found_by_label(after[side])
             for (name, label), uses in found_by_label(before[side]).items():
-                if name in team or label in self.slipped_labels or any(use.owner in team for use in uses):
+                if (name in team or name not in after[side].roles or label in self.slipped_labels
+                        or any(use.owner in team for use in uses)):
                     continue
                 if identities(now[name, label]) not in (identities(uses), identities(on_source[name, label])):
                     harm.append(f"{name} finds other keys as {label} on the {side}")
