@@ -30,6 +30,8 @@ def find_unmigrated_keys(check: SourceCheck) -> list[PlannedKey]:
 
 
 def explain(planned: PlannedKey, check: SourceCheck) -> str:
+    if planned.is_unseen and is_own_movable_key(planned, check):
+        return f"Their attributes were unknown when the plan was created, but their owners can log in now. {REPLAN}"
     if planned.is_unseen and check.plan.kind.endswith("clone"):
         return ("The clone doesn't have them, and their attributes were unknown when the plan was created. To copy "
                 "them, have an admin run 'key replicate' for each key.")

@@ -154,7 +154,7 @@ class OptionTest(TeamCase):
         other = self.up()
         self.plan_it(other, *self.collect(self.source, other), "--leave-user", "bob")
         self.credentials += f"crypto-user carol:{PASSWORD}\n"
-        self.assertEqual(self.assertStops('your own users.*\n +0x\\w+ "hers"'),
+        self.assertEqual(self.assertStops('your own users.*can log in now.*\n +0x\\w+ "hers"'),
                          ["--leave-key", *self.find(self.source, "bob", "theirs")])
 
 

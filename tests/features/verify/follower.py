@@ -32,6 +32,7 @@ class Operator:
         world.lines = dict.fromkeys(world.users("source").keys() & names, PASSWORD)
         world.signing_keys = people.SIGNING_KEYS
         self.exclusions, self.flags = {}, []    # The first maps each excluded key or user to its option.
+        self.plan_options = []
         self.created = []    # The other team's users whom the operator has created on the destination.
         self.deferred = {}    # The keys that wait for a second round, each with the user whom it is shared with.
         self.inventory, self.is_outdated = None, True
@@ -73,7 +74,7 @@ class Operator:
         target = world.new_destination() if world.route == "in-place" or not world.destination else [
             "--destination-cluster-id", world.destination]
         result = world.estate.run("localhsm", "plan", "--inventory", self.inventory, "--source-cluster-id",
-                                  world.source, *target, "--runbook", "book", "--output", "text",
+                                  world.source, *target, "--runbook", "book", "--output", "text", *self.plan_options,
                                   *(word for name, option in self.exclusions.items() for word in (option, name)))
         self.transcript.append(f"{' '.join(result.command)}\n{result.stderr}")
         # The runbook says to omit the keys and users that have been deleted.
@@ -167,6 +168,9 @@ class Operator:
             return True
         if self.relabel_keys() or self.create_sharees(re.findall(r"shared with user (\w+).*or create that user", text)):
             self.collect()
+            return self.plan()
+        if "Choose one with --key-usage" in text and not self.plan_options:
+            self.plan_options = ["--key-usage", "SIGN_VERIFY"]
             return self.plan()
         flags, has_exclusions = self.paste_flags(), any([self.defer_keys(), self.paste_exclusions()])
         collects = (self.is_outdated and (has_exclusions or not flags)
