@@ -58,6 +58,8 @@ ALLOWED = {("base", "real-time", "clock_gettime"), ("sqlite-driver", "open", "cl
            ("drill", "isolation_isolation", "time"),
            *(("drill", "run", name) for name in ("_exit", "clock_gettime", "sigaction")),
            ("drill", "service_keeper", "_exit"), ("drill", "service_request", "_exit"),
+           # A child process tests whether the kernel supports a listener, because a filter can't be removed.
+           ("drill", "isolation_listener", "_exit"),
            # A service's supervisor learns its scenario from the environment.
            ("drill", "service_trials", "setenv"), ("drill", "service_supervisor", "getenv"),
            ("drill", "service_supervisor", "sigprocmask"),
