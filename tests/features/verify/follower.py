@@ -132,6 +132,12 @@ class Operator:
                 for name in self.team if conflicts
                 for reference, label in self.world.own_keys(name).items() if reference in conflicts]
 
+    def match_clone(self):
+        """Repeats a slip's change on the clone. The advice leaves it to 'localhsm compare' to name that change."""
+        references = re.findall(r"key (0x\w+) .*The clone has a different version", self.last_output)
+        return any([self.world.as_user("destination", name, f"key set-attribute --filter key-reference={reference} "
+                                       "--name derive --value true") for reference in references for name in self.team])
+
     def create_sharees(self, names):
         created = [name for name in sorted(names) if self.world.create_user("destination", name, "crypto-user")]
         self.created += created
@@ -166,7 +172,8 @@ class Operator:
             return True
         if self.repair_source():
             return True
-        if self.relabel_keys() or self.create_sharees(re.findall(r"shared with user (\w+).*or create that user", text)):
+        sharees = re.findall(r"shared with user (\w+).*or create that user", text)
+        if self.relabel_keys() or self.match_clone() or self.create_sharees(sharees):
             self.collect()
             return self.plan()
         if "Choose one with --key-usage" in text and not self.plan_options:
