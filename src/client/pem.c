@@ -194,7 +194,7 @@ int pem_read_reference(const char *path, uint64_t *reference, struct error *err)
 	struct pem_key key = {0};
 	int rc = read_key(path, KEY_CLASS_PRIVATE, &key, &der, err);
 
-	/* A short RSA key is a real key too, although no HSM accepts it. */
+	/* A file with a short RSA key is valid here, and simply isn't a reference file. */
 	if (rc == ERR_KEY_SIZE) {
 		error_clear(err);
 		rc = 0;

@@ -58,7 +58,7 @@ def is_own_movable_key(planned: PlannedKey, check: SourceCheck) -> bool:
 def report_left_behind(keys: Sequence[PlannedKey], check: SourceCheck, add: Callable[[str, str], None]) -> None:
     """Calls add with the text and the subject of each message. Keys that have the same reason share one text.
 
-    The printed option omits the operator's own keys that can be migrated, so that pasting it never loses one.
+    The printed option omits the keys for which is_own_movable_key is true, so that pasting it doesn't exclude them.
     """
     references = []
     for planned in keys:
