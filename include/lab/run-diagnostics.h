@@ -8,6 +8,7 @@
 #include "base/attributes.h"
 #include "base/bytes.h"
 #include "base/diagnostic.h"
+#include "localhsm/waits.h"
 
 #include <stddef.h>
 
@@ -40,8 +41,7 @@ struct run_summary {
 	/* The command's process ID. If that process is a piped session, its errors are mistakes. */
 	pid_t command;
 	bool is_turned_off[RISK_COUNT];
-	struct bytes pending;      /* One line for each operation that is still in progress. */
-	bool has_pending_rotation; /* True if one of those operations is a KMS key's rotation. */
+	struct pending_operations pending;
 	struct bytes wrong_region; /* The text from wrong_region_explain(), which can be empty. */
 	run_print_fn *print;
 	void *context;

@@ -115,16 +115,16 @@ int waits_check(
     const struct setup *setup, size_t number, struct drill_trial *trial, struct error *err)
 {
 	struct asynchronous_calls calls = {NULL, NULL};
-	struct bytes lines = BYTES_INIT;
+	struct pending_operations pending = {.lines = BYTES_INIT};
 	struct estate *estate = NULL;
 	int rc = trial_open_estate(setup, number, &estate, err);
 
 	if (rc == 0)
-		rc = estate_list_pending(estate, &lines, err);
+		rc = estate_list_pending(estate, &pending, err);
 	if (rc == 0)
 		rc = api_find_asynchronous_calls(estate, setup->start_time, &calls, err);
 	estate_close(estate);
 	trial->last_asynchronous_call = calls.last;
-	trial->pending = pool_take(setup->pool, &lines);
+	trial->pending = pool_take(setup->pool, &pending.lines);
 	return rc == 0 ? find_early_deletion(setup, number, &trial->early_deletion, err) : rc;
 }
