@@ -65,11 +65,6 @@ static bool targets(const struct drill_trial *trial, const char *kind)
 	return trial->change && strcmp(trial->change->kind, kind) == 0;
 }
 
-static bool retries_password(const struct drill_trial *trial)
-{
-	return trial->scenario.facts.retries_password;
-}
-
 static bool is_from_cli(const struct drill_trial *trial)
 {
 	return trial->change && starts_with(trial->change->command, "cloudhsm-cli ");
@@ -298,7 +293,7 @@ static const struct row {
 	{"endless", "The command doesn't finish",
 	    "Limit the number of attempts in every retry loop, and the duration of every "
 	    "wait. If the command just needs more time to finish, increase --timeout."}},
-    {PROBLEM_PASSWORD, retries_password,
+    {PROBLEM_PASSWORD, scenario_retries_password,
 	{"password", "The service retries a rejected PIN until its user is locked out",
 	    "Don't retry a rejected PIN. If you can't change the code, always stop the service "
 	    "before you change its password, and skip this scenario with "

@@ -83,6 +83,8 @@ const char *scenario_title(const struct drill_trial *trial);
 void scenario_put_facts(struct page *page, const struct drill_trial *trial);
 /* Returns true if every request succeeded even while no HSM answered. */
 bool scenario_hides_failures(const struct drill *drill);
+/* Returns true if one process repeated a rejected password until its user was locked out. */
+bool scenario_retries_password(const struct drill_trial *trial);
 /* Returns the first trial in which a user was locked out, or NULL. */
 const struct drill_trial *scenario_find_lockout(const struct drill *drill);
 
