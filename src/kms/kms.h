@@ -107,10 +107,9 @@ struct kms_key {
 	 */
 	char key_store[KMS_STORE_ID_LEN + 1];
 	uint64_t handle;
-	/*
-	 * True if the key's custom key store isn't connected. kms_check_key_store() sets this flag.
-	 */
-	bool is_unavailable;
+	/* kms_check_key_store() sets the next two flags. */
+	bool is_unavailable; /* True if the key's custom key store isn't connected. */
+	bool is_key_store_connecting;
 	bool is_managed; /* True for an AWS managed key. */
 	bool is_replica;
 	enum kms_transition transition;

@@ -191,6 +191,27 @@ class KeyStoreTest(KeyStoreCase):
         self.kms.disconnect_custom_key_store(CustomKeyStoreId=store)
         self.refused("CustomKeyStoreHasCMKsException", "", self.kms.delete_custom_key_store, CustomKeyStoreId=store)
 
+    def test_waiting_is_advised_only_if_the_store_of_an_unavailable_key_is_connecting(self):
+        def refusal():
+            return self.estate.run("localhsm", "kms", "decrypt", "--ciphertext-blob", "fileb://blob",
+                                   env={"LOCALHSM_ERROR_DETAIL": "1"}).stderr
+
+        store = self.make_store()
+        self.connect(store)
+        self.estate.write("blob", self.kms.encrypt(KeyId=self.make_key(store)[0], Plaintext=b"a")["CiphertextBlob"])
+        self.kms.disconnect_custom_key_store(CustomKeyStoreId=store)
+        other = self.estate.lab_command("kms", "create-key", "--multi-region", "--region",
+                                        "eu-west-1").answer["KeyMetadata"]["KeyId"]
+        self.estate.lab_command("set", "lag", "realistic")
+        self.addCleanup(self.pass_time, "1h")
+        self.addCleanup(self.estate.lab_command, "set", "lag", "none")
+        self.estate.lab_command("kms", "replicate-key", "--key-id", other, "--region", "eu-west-1",
+                                "--replica-region", "us-east-1")
+        self.assertIn("is unavailable", refusal())
+        self.assertNotIn("wait", refusal())
+        self.kms.connect_custom_key_store(CustomKeyStoreId=store)
+        self.assertRegex(refusal(), f"{store} is still .* To wait")
+
     def test_store_stays_connected_after_a_server_restart(self):
         store = self.make_store()
         self.connect(store)

@@ -201,6 +201,7 @@ class DefaultLagTest(EndpointTest):
                       ("cloudhsmv2", "delete-cluster", "--cluster-id", "cluster-22222222222"),
                       ("cloudhsmv2", "modify-cluster", *self.target, "--hsm-type", "hsm1.medium"),
                       ("cloudhsmv2", "modify-cluster", *self.target, "--hsm-type", "hsm2m.medium"),
+                      ("cloudhsmv2", "modify-cluster", *self.target, "--hsm-type", "hsm9.medium"),
                       ("kms", "disable-key", "--key-id", "1234abcd-12ab-34cd-56ef-1234567890ab")):
             self.assertNotRegex(self.hint(*words), "wait|is still", words)
 
