@@ -100,6 +100,12 @@ class SessionsTest(LabTest):
         self.passes(f"{FAILING} | {loop}")
         self.fails(f"{FAILING} | {{ sed -u p; true; }}", UNKNOWN_USER)
 
+    def test_a_script_can_drain_the_pipe_after_it_has_checked_the_reply(self):
+        for ending in ("{ grep -q 'not exist' && cat >/dev/null; }",
+                       "{ grep -q 'not exist'; status=$?; cat >/dev/null; exit $status; }"):
+            self.passes(f"set -o pipefail; {FAILING} | {ending}")
+        self.fails(f"{FAILING} | cat >/dev/null", UNKNOWN_USER)
+
     def test_capturing_is_not_advised_for_a_command_that_is_always_invalid(self):
         done = self.start(session(LOGIN_ADMIN, CHANGE, "key lsit"))
         self.assertEqual(1, done.status)
