@@ -82,6 +82,14 @@ class MechanismTest(DemoTest):
         self.demo(f"61 26 0 {private} judged 16 24 {ALL}", "WRAPPED_KEY_INVALID")
         self.demo(f"60 26 0 {public} {self.bring(bytes(512), '6 512')}", "KEY_SIZE_RANGE")
 
+    def test_unwrapping_a_short_rsa_key_names_its_size(self):
+        self.estate.write("material", self.openssl("genrsa 1024 | openssl pkcs8 -topk8 -nocrypt -outform DER"))
+        self.demo(f"40 21 material {self.kek}")
+        with self.terminal() as screen:
+            self.log_in(screen, 1)
+            screen.line("\r".join(f"61 21 {self.kek} ENCRYPT.BIN 7 {ALL}".split()))
+            screen.expect("RSA key is 1024 bits long")
+
     def test_hashes_macs_and_rsa_signatures(self):
         pair, generic, aes = self.rsa(), self.bring(SECRET, "6 24"), self.bring(SECRET, "16 24")
         mac = f"mac -binary -in message -macopt hexkey:{SECRET.hex()}"
