@@ -83,8 +83,12 @@ class LabelTest(TeamCase):
         self.add_pair(self.source, "bob", "signer")
         backup = self.estate.newest_backup()
         self.estate.lab_command("set", "quota-hsms", "--number", "8")
-        self.plan_it(self.up("hsm2m.medium", "--source-backup-id", backup), "--leave-user", "bob")
-        self.assertNotIn("labels", self.failed_preflight())
+        clone = self.up("hsm2m.medium", "--source-backup-id", backup)
+        self.plan_it(clone, *self.collect(self.source, clone), "--leave-user", "bob")
+        self.paste_options()
+        self.migrate("--preflight")
+        self.make_estate(directory=self.estate.path("lists"))
+        self.migrate()
 
     def test_neither_their_secret_keys_nor_our_own_copies_conflict(self):
         for label in "data", "signer":
@@ -114,7 +118,7 @@ class OptionTest(TeamCase):
         self.ask(self.source, "bob", *AES, "lent", "--share-crypto-users", "alice")
         self.plan_it(*KMS, *self.collect())
         self.assertIn(self.find(self.source, "bob", "lent")[0], self.paste_options())
-        self.assertNotIn("Warning", self.migrate("--preflight", status=None).stdout)
+        self.assertNotRegex(self.migrate("--preflight", status=None).stdout, "(?m)^(Stop|Warning)")
 
     def test_a_user_who_cannot_be_added_can_be_excluded(self):
         self.plan_it(self.up())
@@ -179,16 +183,21 @@ class SlipTest(TeamCase):
         findings = str(self.estate.lab_verdict("verify", "--plan", "book/plan.json", *self.collect()).data["findings"])
         self.assertNotIn("disconnect the", findings)
 
-    def test_lost_mfa_must_be_enabled_again(self):
-        def enable_mfa():
-            with signing.Member(self.estate, "alice", "crypto-user", words=("--cluster-id", self.source)) as member:
-                member.enter().change_mfa(member.pair)
-
-        enable_mfa()
-        self.plan_it(self.up())
+    def preflight_after_losing_mfa(self, *destination):
+        with signing.Member(self.estate, "alice", "crypto-user", words=("--cluster-id", self.source)) as member:
+            member.enter().change_mfa(member.pair)
+        self.plan_it(*destination)
         self.ask(self.source, "admin", "user", "change-password", "--username", "alice", "--role", "crypto-user",
                  "--password", PASSWORD, "--deregister-mfa")
-        output = self.failed_preflight()
+        return self.failed_preflight()
+
+    def test_lost_mfa_needs_only_a_new_plan_if_the_destination_is_kms(self):
+        output = self.preflight_after_losing_mfa(*KMS)
+        self.assertRegex(output, "Warning: .*'localhsm plan.*\n.*MFA or quorum settings of user alice")
+        self.assertNotIn("enable it again", output)
+
+    def test_lost_mfa_must_be_enabled_again(self):
+        output = self.preflight_after_losing_mfa(self.up())
         self.assertRegex(output, "Warning: .*enable it again with 'user change-mfa token-sign'.*\n +alice")
         self.assertNotIn("'localhsm plan", output)
 
@@ -225,6 +234,15 @@ class InPlaceTest(TeamCase):
         self.assertNothingOverrides('These keys don\'t match.*\n.*"data" has changed.*\n.*"retired" no longer exists',
                                     "These users don't match.*\n +User idle", "These users are locked out.*\n +officer")
         self.assertNotIn("--approve", self.failed_preflight(*ALL_OVERRIDES))
+
+    def test_a_change_to_another_teams_shared_key_stops_the_preflight(self):
+        self.add_user(self.source, "bob")
+        self.ask(self.source, "bob", *AES, "lent", "--share-crypto-users", "alice")
+        self.plan_it(*IN_PLACE, "--leave-user", "bob")
+        self.migrate("--preflight", *ALL_OVERRIDES)
+        self.ask(self.source, "bob", "key", "set-attribute", "--filter", "attr.label=lent", "--name", "derive",
+                 "--value", "true")
+        self.assertNothingOverrides('These keys don\'t match.*\n.*"lent" has changed')
 
     def test_a_lower_quorum_value_stops_the_preflight(self):
         set_quorum = "quorum", "token-sign", "set-quorum-value", "--service", "user", "--value"
@@ -271,6 +289,9 @@ class InPlaceTest(TeamCase):
                                 self.estate.zone())
         for _ in range(2):
             self.migrate("--allow-warnings")
+        self.estate.lab_command("cloudhsmv2", "create-hsm", "--cluster-id", self.source, "--availability-zone",
+                                self.estate.zone())
+        self.assertIn("number of HSMs in the source cluster is 4", str(self.migrate("--allow-warnings", status=1)))
 
 
 if __name__ == "__main__":
