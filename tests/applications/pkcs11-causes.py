@@ -178,7 +178,9 @@ class CauseTest(p.Pkcs11Case):
             return subprocess.run(["openssl", *line.split()], input=data, capture_output=True, check=True).stdout
 
         def unwrap(data):
-            wrapped = openssl(f"enc -id-aes256-wrap-pad -K {'00' * 32} -iv A65959A6", data)
+            # Newer versions of OpenSSL wrap only a file, and not their standard input.
+            path = self.estate.write("payload", data)
+            wrapped = openssl(f"enc -id-aes256-wrap-pad -K {'00' * 32} -iv A65959A6 -in {path}")
             return lambda: self.session.unwrap(Mechanism(p.ZERO_PAD), wrapping, wrapped, kind)
 
         pem = openssl("genrsa -traditional 1024")

@@ -16,7 +16,8 @@ for name in rsa ec; do
 	key wrap rsa-aes --payload-filter attr.label=$name attr.class=private-key --wrapping-filter attr.label=carrier \
 		--hash-function sha1 --mgf mgf1-sha1 --path wrapped
 	aes=$(head -c 256 wrapped | openssl pkeyutl -decrypt -inkey carrier.key -pkeyopt rsa_padding_mode:oaep | hex)
-	tail -c +257 wrapped | openssl enc -d -id-aes256-wrap-pad -K "$aes" -iv A65959A6 |
+	tail -c +257 wrapped >payload
+	openssl enc -d -id-aes256-wrap-pad -K "$aes" -iv A65959A6 -in payload |
 		openssl pkey -inform DER -out file/$name.key
 	cp $name.key engine
 	cp $name.key provider
