@@ -9,14 +9,6 @@
 #include <string.h>
 #include <strings.h>
 
-static bool matches_declaration(const struct declared_cluster *cluster,
-    const struct declared_key *key, const struct declared_half *half, const struct key_view *view)
-{
-	return view->class == half->class &&
-	       strcasecmp(view->owner, cluster->users[key->owner].username) == 0 &&
-	       strcmp(view->label, half->label) == 0 && key_view_flag(view, ATTR_TOKEN);
-}
-
 /* Checks that the existing key has the declared type, and the declared size or curve. */
 static int check_type_and_size(
     const struct declared_key *key, const struct key_view *view, struct error *err)
@@ -188,16 +180,12 @@ static void match_key(void *context, const struct key_view *view)
 {
 	struct key_search *search = context;
 	const struct declared_cluster *cluster = search->cluster;
+	struct declared_half *half =
+	    declared_find_half(cluster, view->owner, view->class, view->label);
 
-	for (size_t i = 0; i < cluster->n_keys; i++) {
-		struct declared_key *key = &cluster->keys[i];
-
-		for (size_t j = 0; search->rc == 0 && j < key->n_halves; j++) {
-			if (matches_declaration(cluster, key, &key->halves[j], view))
-				search->rc = record_existing_key(search->connection, cluster->type,
-				    key, &key->halves[j], view, search->err);
-		}
-	}
+	if (search->rc == 0 && half && key_view_flag(view, ATTR_TOKEN))
+		search->rc = record_existing_key(
+		    search->connection, cluster->type, half->key, half, view, search->err);
 }
 
 static int check_pairs_are_complete(const struct declared_cluster *cluster, struct error *err)

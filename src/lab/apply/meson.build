@@ -9,6 +9,7 @@ sources = files(
   'find-user.c',
   'inspect.c',
   'json.c',
+  'key-index.c',
   'kms.c',
   'kms-call.c',
   'kms-key.c',

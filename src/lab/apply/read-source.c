@@ -29,12 +29,19 @@ static bool is_copy(const struct key_match *match, size_t half)
 	       strcmp(key->halves[half].label, source_key->halves[half].label) == 0;
 }
 
-static bool is_replicated(const struct key_match *match)
+/* Returns the source cluster's key that matches either half of 'key', or NULL. */
+static const struct declared_key *find_original(const struct declared_cluster *cluster,
+    const struct declared_key *key, const struct declared_cluster *source)
 {
-	const char *owner = match->cluster->users[match->key->owner].username;
-	const char *source_owner = match->source->users[match->source_key->owner].username;
+	for (size_t i = 0; i < key->n_halves; i++) {
+		const struct declared_half *half =
+		    declared_find_half(source, cluster->users[key->owner].username,
+			key->halves[i].class, key->halves[i].label);
 
-	return strcmp(owner, source_owner) == 0 && (is_copy(match, 0) || is_copy(match, 1));
+		if (half)
+			return half->key;
+	}
+	return nullptr;
 }
 
 /*
@@ -247,16 +254,13 @@ int apply_check_copies(const struct declared_cluster *cluster,
 {
 	int rc = 0;
 
-	for (size_t i = 0; i < cluster->n_keys; i++) {
-		for (size_t j = 0; rc == 0 && j < source->n_keys; j++) {
-			const struct key_match match = {
-			    cluster, source, &cluster->keys[i], &source->keys[j]};
+	for (size_t i = 0; rc == 0 && i < cluster->n_keys; i++) {
+		struct declared_key *key = &cluster->keys[i];
 
-			if (!is_replicated(&match))
-				continue;
-			cluster->keys[i].source_key = match.source_key;
-			rc = check_replicated_key(&match, err);
-		}
+		key->source_key = find_original(cluster, key, source);
+		if (key->source_key)
+			rc = check_replicated_key(
+			    &(struct key_match){cluster, source, key, key->source_key}, err);
 	}
 	return rc;
 }

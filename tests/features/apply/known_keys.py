@@ -84,6 +84,33 @@ class ApplyTest(LabTest):
         self.estate.shell(f"openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:{curve} -out {path}")
 
 
+class IdentityTest(ApplyTest):
+    AES = secret_key("aes", {"label": "same", "key-length-bytes": 32})
+    PAIR = key_pair("ec", {"curve": "secp256r1"}, "same")
+
+    def test_keys_with_one_label_are_distinguished_by_owner_and_class(self):
+        users = [{"username": name, "role": "crypto-user", "password": lab.PASSWORD} for name in ("alice", "Bob")]
+        keys = [self.AES, self.PAIR, {**self.AES, "owner": "BOB", "key-length-bytes": 16}]
+        source = cluster(keys, {"users": users})
+        clone = cluster(reversed(keys), {"users": users, "name": "clone", "source": "ci"})
+        self.assertEqual(self.apply(source, clone), (12, 0, 0))
+        self.assertEqual(self.apply(source, clone), (0, 0, 12))
+
+    def test_key_that_is_declared_twice_is_rejected(self):
+        for keys, key_class in (([self.AES, self.PAIR, self.AES], "secret-key"),
+                                ([self.PAIR, {**self.PAIR, "public-label": "other"}], "private-key"),
+                                ([self.PAIR, {**self.PAIR, "private-label": "other"}], "public-key")):
+            self.assert_rejected(cluster(keys), f"already declares a {key_class} with the same label for user alice")
+        self.assertFalse(os.path.exists(self.estate.database()))
+
+    def test_copy_of_a_pair_needs_both_labels(self):
+        for field in "private-label", "public-label":
+            clone = cluster([{**self.PAIR, field: "other"}], {"name": "clone", "source": "ci"})
+            result = self.run_apply([cluster([self.PAIR]), clone])
+            self.assertEqual(result.status, 1, str(result))
+            self.assertIn(f"clusters[1].keys[0].{field}: this field must be set to same", result.data)
+
+
 class Des3Test(ApplyTest):
     HSM1 = {"hsm-type": "hsm1.medium"}
 
