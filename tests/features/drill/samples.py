@@ -50,6 +50,7 @@ class Row(NamedTuple):
     login: dict = ALICE
     estate: str = ONE_CLUSTER
     language: str = "sh"
+    stays_stuck: bool = False  # True if the repaired script can only report the failure.
 
 
 def shell(function, command, variables):
@@ -68,6 +69,9 @@ GENERATE = "key generate-symmetric aes --key-length-bytes 32 --label new"
 LOGIN = f"login --username alice --role crypto-user --password {PASSWORD}"
 CREATE_KEY = shell("create_key", GENERATE, "label=new")
 DELETE_KEY = shell("delete_key", "key delete --filter attr.label=data", "label=data")
+DELETE_AND_LIST = """(delete_key) || true
+cloudhsm-cli key list ${cluster_id:+--cluster-id $cluster_id} --filter attr.label=data |
+    jq -e '.error_code == 0 and .data.total_key_count == 0'"""
 SET = "key set-attribute --filter attr.label=data --name"
 SET_TWICE = """[ -s reference ] || cloudhsm-cli key list --filter attr.label=data | grep -o '0x[0-9a-f]*' >reference
 for _ in 1 2; do cloudhsm-cli key set-attribute --filter key-reference=$(cat reference) --name {}; done"""
@@ -179,9 +183,10 @@ ROWS = {
     "duplicate key": Row("create-key", "doubled", "key-generate:1:killed", CREATE_KEY, "create_key", "SAMPLE"),
     "duplicate key in one of two clusters": Row("create-key", "doubled", "key-generate:1:refuses", CREATE_KEY,
                                                 "create_key", "SAMPLE", estate=TWO_CLUSTERS),
-    "key on one HSM": Row("delete-key", "single-copy", "key-delete:1:refuses", EXPORT_KEY, "delete_key", "SAMPLE"),
-    "key on one HSM of two clusters": Row("delete-key", "single-copy", "key-delete:1:lost-write", DELETE_KEY,
-                                          "delete_key", "SAMPLE", estate=TWO_CLUSTERS),
+    "key on one HSM": Row("", "single-copy", "key-delete:1:refuses", EXPORT_KEY, "delete_key", DELETE_AND_LIST,
+                          stays_stuck=True),
+    "key on one HSM of two clusters": Row("", "single-copy", "key-delete:1:lost-write", DELETE_KEY, "delete_key",
+                                          DELETE_AND_LIST, estate=TWO_CLUSTERS, stays_stuck=True),
     "partial share": change("key-coverage", "key-share:1:lost-write", f"key share --filter attr.label=data {BOB}",
                             "label=data", estate=TWO_CLUSTERS),
     "partial unshare": change("key-coverage", "key-unshare:1:lost-write", f"key unshare --filter attr.label=kek {BOB}",
@@ -241,7 +246,10 @@ class SamplesTest(signing.SharedLab):
         sample = (OUTPUT / "samples" / f"{row.sample}.txt").read_text() if row.sample else ""
         self.assertEqual((finding["cause"], finding["example"]), (row.cause, sample))
         report = self.drill(row, row.repaired.replace("SAMPLE", sample))
-        self.assertEqual((report["passed"], report["findings"]), (True, []), report["trials"])
+        if row.stays_stuck:
+            self.assertEqual([(each["verdict"], each["harmed"]) for each in report["trials"]], [("stuck", False)])
+        else:
+            self.assertEqual((report["passed"], report["findings"]), (True, []), report["trials"])
 
     def test_every_sample_has_a_row(self):
         self.assertEqual({path.stem for path in (OUTPUT / "samples").iterdir()},
