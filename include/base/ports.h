@@ -46,6 +46,7 @@ struct ports {
 };
 
 struct error;
+struct secret;
 
 /* The port's random, with a text: ERR_CRYPTO. */
 MUST_CHECK int ports_random(const struct ports *ports, void *data, size_t len, struct error *err);
@@ -57,6 +58,8 @@ bool ports_sleep(const struct ports *ports, unsigned milliseconds);
 /* ERR_INTERRUPTED when the user has asked for an end. */
 MUST_CHECK int ports_check_interrupt(const struct ports *ports, struct error *err);
 void ports_progress(const struct ports *ports, const char *what, size_t done, size_t total);
+/* During a drill, records a password so that the report can mask it. Otherwise, does nothing. */
+void ports_offer_password(const struct ports *ports, const struct secret *password);
 void ports_log(const struct ports *ports, enum log_level level, const char *module,
     const char *format, ...) PRINTF_LIKE(4, 5);
 

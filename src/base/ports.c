@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "base/sentence.h"
+#include "base/trial.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -47,6 +48,12 @@ void ports_progress(const struct ports *ports, const char *what, size_t done, si
 {
 	if (ports && ports->progress)
 		ports->progress(ports->context, what, done, total);
+}
+
+void ports_offer_password(const struct ports *ports, const struct secret *password)
+{
+	if (ports->trial && ports->trial->password)
+		ports->trial->password(PASSWORD_OFFERED, password, NULL);
 }
 
 int ports_random(const struct ports *ports, void *data, size_t len, struct error *err)

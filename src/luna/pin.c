@@ -59,6 +59,7 @@ int luna_pin_hash(
 	int rc = luna_pin_check(password, err);
 
 	*pin = (struct luna_pin){.cost = 0};
+	ports_offer_password(store_ports(store), password);
 	if (rc == 0)
 		rc = partition_password_cost(store, &pin->cost, err);
 	if (rc == 0)
@@ -156,6 +157,7 @@ static int authenticate(struct store *store, const struct account *account,
 	struct luna_pin *pin = pin_of(txn, account->role), tried = *pin;
 
 	rc = appliance_txn_end(txn, rc, err);
+	ports_offer_password(store_ports(store), password);
 	/* An empty password is never sent to the HSM, so it doesn't count as a failed login. */
 	if (rc == 0 && password->len == 0)
 		rc = error_raise(err, ERR_LUNA_PIN);

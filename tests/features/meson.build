@@ -34,6 +34,7 @@ feature_tests = {
   'document/verdicts': [],
   'drill/command': [],
   'drill/isolation': ['thorough'],
+  'drill/outputs': ['thorough'],
   'drill/verdicts': ['long'],
   'key/absence': [],
   'key/capacity': ['long'],
@@ -117,10 +118,10 @@ unsanitized += [[beside_faketime, ['features/cluster/dates']], [foreign_host, ['
 feature_tests += is_sanitized ? {} : {'cluster/dates': [], 'strict/leniencies': ['thorough']}
 unsanitized += [[foreign_host, ['features/apply/known_keys', 'features/apply/walk']]]
 feature_tests += is_sanitized ? {} : {'apply/known_keys': [], 'apply/walk': ['thorough']}
-unsanitized += [[foreign_host, ['features/drill/applications', 'features/drill/samples', 'features/drill/service',
-  'features/drill/supervision']]]
-feature_tests += is_sanitized ? {} : {'drill/applications': [], 'drill/samples': ['thorough'], 'drill/service': [],
-  'drill/supervision': ['thorough']}
+unsanitized += [[foreign_host, ['features/drill/applications', 'features/drill/privacy', 'features/drill/samples',
+  'features/drill/service', 'features/drill/supervision']]]
+feature_tests += is_sanitized ? {} : {'drill/applications': [], 'drill/privacy': ['thorough'],
+  'drill/samples': ['thorough'], 'drill/service': [], 'drill/supervision': ['thorough']}
 unsanitized += [['its trials would take too long', ['features/drill/mutation', 'features/drill/mutation/exhaustive',
   'features/migration/runbook_drill', 'features/migration/runbook_drill/exhaustive']]]
 feature_tests += is_sanitized ? {} : {'drill/mutation': ['long'], 'migration/runbook_drill': ['long']}
@@ -166,9 +167,9 @@ other_variables = {
 table_readers = ['check/rules']
 
 # These tests load the PKCS #11 library, so a build without that library doesn't define them.
-pkcs11_users = ['apply/known_keys', 'apply/walk', 'drill/applications', 'drill/isolation', 'drill/mutation', 'drill/samples',
-  'drill/service', 'drill/supervision', 'drill/verdicts', 'plan/steps', 'plan/truth', 'rehearsal/guesses',
-  'rehearsal/verdict', 'strict/leniencies', 'verify/verdicts']
+pkcs11_users = ['apply/known_keys', 'apply/walk', 'drill/applications', 'drill/isolation', 'drill/mutation', 'drill/privacy',
+  'drill/samples', 'drill/service', 'drill/supervision', 'drill/verdicts', 'plan/steps', 'plan/truth',
+  'rehearsal/guesses', 'rehearsal/verdict', 'strict/leniencies', 'verify/verdicts']
 
 # If the PKCS #11 library is built, every test depends on it, because the programs can find it by themselves.
 foreach script, suites : feature_tests

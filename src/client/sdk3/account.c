@@ -55,6 +55,7 @@ int hsm_account_new(struct client *client, const char *name, enum user_role role
 	if (!made)
 		return error_raise(err, ERR_MEMORY);
 	made->role = role;
+	ports_offer_password(client->ports, password);
 	rc = user_name_normalise(name, made->name, err);
 	if (rc == 0 && (characters < HSM_PASSWORD_MIN || characters > PASSWORD_MAX))
 		rc = error_raise(err, ERR_HSM_PASSWORD_LENGTH);

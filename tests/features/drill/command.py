@@ -4,7 +4,6 @@
 import json
 import os
 import pathlib
-import re
 import shlex
 import signal
 import subprocess
@@ -78,30 +77,6 @@ class CommandTest(DrillCase):
         self.assertEqual((result.status, [trial["verdict"] for trial in result.data["trials"]]),
                          (1, ["silent", "same"]))
         self.assertNotIn("one trial at a time", result.stderr)
-
-    def test_each_run_shows_only_the_lines_that_it_added_to_its_logs(self):
-        self.estate.write("job.log", "an older line\n")
-        trial, = self.drill("""echo secret >>passwords; echo begun >last.log; echo printed | tee -a tee.log
-            carol >/dev/null && echo done >>job.log || { echo failed >>job.log; exit 1; }""", *ONE_TRIAL).values()
-        for run, line in zip(trial["runs"], ("failed", "done"), strict=True):
-            self.assertCountEqual(re.findall(r"(?m)^==> .*?([\w.]+) <==\n(.*)", run["output"]),
-                                  [("job.log", line), ("last.log", "begun"), ("error", "printed")])
-            self.assertNotRegex(run["output"], "older|secret")
-        self.assertNotIn("failed", trial["runs"][1]["output"].splitlines())
-
-    def test_long_output_does_not_hide_a_log_and_a_binary_log_is_omitted(self):
-        script = r"""printf 'zip\0ped' >old.log; seq 100 130
-            [ ! -e begun ] && touch begun && carol >/dev/null && exit
-            seq 200 230 >>job.log; exit 4"""
-        output = self.run_drill(script, "--output", "text").stdout
-        self.assertRegex(output, r"(?s)job\.log <==[\s|]+223\n.*230\n.*standard output and error <==[\s|]+123\n")
-        self.assertNotIn("old.log <==", output)
-
-    def test_log_of_a_failed_baseline_is_shortened_and_escaped_like_other_output(self):
-        result = self.run_drill(r"exec >job.log; seq 10000 19999; printf 'no \033[31mluck'; exit 3")
-        self.assertRegex(result.data, "last message was .*luck.* changes your real files")
-        self.assertRegex(result.stderr, r"(?s)job\.log <==.*19999")
-        self.assertNotRegex(result.stderr, "\033|19000")
 
     def test_paths_in_arguments_resolve_correctly_in_the_private_copy(self):
         os.mkdir(self.estate.path("inner"))

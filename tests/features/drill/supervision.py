@@ -100,13 +100,6 @@ class SupervisionTest(ServiceCase):
         trial, = result.data["trials"]
         self.assertEqual((0, "same", "alice"), (result.status, trial["verdict"], trial["locked-user"]))
 
-    def test_log_of_a_service_that_stays_down_is_shown(self):
-        self.estate.write("service.py", SERVICE)
-        result = self.estate.run("localhsm", "drill", "--only", "idle-outage", "--recover-within", "1s", "--request",
-                                 REQUEST, "--", "sh", "-c", f"exec {sys.executable} service.py one-key >>service.log",
-                                 env=self.environment(), timeout=280)
-        self.assertRegex(result.data["trials"][0]["runs"][0]["output"], r"service\.log <==\nC_\w+ returned")
-
     def test_dead_workers_fail_although_most_requests_succeed(self):
         result = self.run_service("dead-workers", "--only", "throttle", "--requests", "16", *SOON, "--output", "text",
                                   "--save", "drill.html")

@@ -73,7 +73,8 @@ static struct drill_trial *add(
 	    .was_injected = true,
 	    .work = {.was_target_applied = true, .has_extra_change = true},
 	    .command = changes[change].command,
-	    .runs = {{has_failed, false, "first\n"}, {verdict == DRILL_STUCK, false, "second\n"}},
+	    .runs = {{has_failed, false, {"first\n"}},
+		{verdict == DRILL_STUCK, false, {"second\n"}}},
 	    .n_runs = has_failed ? 2 : 1,
 	    .differences = {
 		verdict == DRILL_LOST ? &lost_key : differences, verdict >= DRILL_STUCK}};
@@ -273,7 +274,7 @@ START_TEST(details_are_truncated_unless_full_output_is_requested)
 	struct drill_trial *trial = add("user-create:1:refuses", 0, TRIAL_REFUSES, DRILL_STUCK);
 
 	trial->differences.count = ARRAY_LENGTH(differences);
-	trial->runs[1].output = "1\n2\n3\n4\n5\n6\n7\n8\n9\n10\n";
+	trial->runs[1].output.text = "1\n2\n3\n4\n5\n6\n7\n8\n9\n10\n";
 	find(page(PAGE_TEXT), "remaining differences (3)");
 	find(page(PAGE_TEXT), "second run ended with these lines:\n\n  | 3\n");
 	view.shows_output = true;
@@ -327,7 +328,7 @@ END_TEST
 START_TEST(user_text_is_escaped_in_every_format)
 {
 	add_each_verdict();
-	trials[0].runs[1].output = "```\n</pre><b>\033[2J\n";
+	trials[0].runs[1].output.text = "```\n</pre><b>\033[2J\n";
 	ck_assert_ptr_null(strstr(page(PAGE_HTML), "<b>"));
 	ck_assert_ptr_null(strstr(page(PAGE_HTML), "<alice>"));
 	find(page(PAGE_HTML), "<td><mark class=\"bad\">silent</mark> ");
