@@ -19,6 +19,7 @@ sources = files(
   'page.c',
   'peer.c',
   'protocol.c',
+  'regions.c',
   'routes.c',
   'server.c',
   'signature.c',
