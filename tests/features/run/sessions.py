@@ -1,11 +1,14 @@
 #!/usr/bin/env python3
 """Tests which failed commands of a script's piped session make 'localhsm run' fail."""
 
+import os
+import re
 import shlex
 import sys
 
 import lab
 import sanitizers
+import unavailable
 from lab import ALICE, LOGIN_ALICE, PASSWORD, LabTest
 
 LOGIN_ADMIN = f"login --username admin --role admin --password {PASSWORD}"
@@ -18,6 +21,23 @@ SHARE = "key share --filter attr.label=data --username bob --role crypto-user"
 KMU_LOGIN = f"loginHSM -u CU -s alice -p {PASSWORD}"
 CMU = 'cloudhsm_mgmt_util "$LOCALHSM_CLIENT/etc/cloudhsm_mgmt_util.cfg"'
 UNKNOWN_USER = "'user change-password' failed .*\n  Cause: Specified user does not exist"
+NOTE = re.compile(r"Note from localhsm run: '([\w -]+)' failed in a piped session, .*'--fail-on any'\.\n")
+# The arguments are the admin's password, a command that asks for a confirmation, and the answers to the Retry prompt.
+RETRY = r"""set answers [lassign $argv password command]
+set timeout 120
+spawn cloudhsm_mgmt_util $env(LOCALHSM_CLIENT)/etc/cloudhsm_mgmt_util.cfg
+foreach line [list "loginHSM CO admin $password" $command] {
+    expect "aws-cloudhsm>"
+    send "$line\r"
+}
+expect "(y/n)?"
+send "y\r"
+expect "(R/I/A):" {} timeout {exit 2}
+foreach answer $answers {
+    send "$answer\r"
+    expect "(R/I/A):" {} "aws-cloudhsm>" {}
+}
+"""
 
 
 def session(*lines, program="cloudhsm-cli interactive"):
@@ -37,6 +57,10 @@ class SessionsTest(LabTest):
     def passes(self, script):
         done = self.start(script)
         self.assertEqual((0, False), (done.status, "localhsm run:" in done.stderr), done)
+
+    def captures(self, script):
+        done = self.start(script)
+        self.assertEqual((0, ""), (done.status, NOTE.sub("", done.stderr)), done)
 
     def fails(self, script, error, *options):
         done = self.start(script, *options)
@@ -61,7 +85,7 @@ class SessionsTest(LabTest):
         places = 'LOCALHSM_HOME="$LOCALHSM_HOME" LOCALHSM_CLIENT="$LOCALHSM_CLIENT"'
         own = f"env -i {places} {shlex.join(cleared[2:])} <lines"
         self.fails(own, UNKNOWN_USER)
-        self.passes(f"replies=$({own}); [[ $replies = *'not exist'* ]]")
+        self.captures(f"replies=$({own}); [[ $replies = *'not exist'* ]]")
         self.passes(f"localhsm run --network --fail-on never -- {own} 2>/dev/null")
         self.fails(f"exec >log; cloudhsm-cli interactive <<END\n{LOGIN_ADMIN}\n{CHANGE}\nEND", UNKNOWN_USER)
 
@@ -74,7 +98,7 @@ class SessionsTest(LabTest):
     def test_a_captured_reply_is_handled(self):
         for script in (f"replies=$({FAILING})", f"replies=$({FAILING} | tee log)", f"{FAILING} | grep 'not exist'",
                        f"exec 3>deleted; rm deleted; {FAILING} >&3"):
-            self.passes(script)
+            self.captures(script)
 
     def test_a_reply_that_only_passes_through_filters_is_not_handled(self):
         for ending in ("| cat", "| jq -c --arg e 1 .data | sed 's/^/hsm: /' | tr a-z A-Z | tail -n 5 >&2",
@@ -93,17 +117,48 @@ class SessionsTest(LabTest):
     def test_a_reply_can_be_captured_behind_a_filter(self):
         for ending in ("| jq -se 'any(.error_code == 1)'", "| jq --exit-status . | cat", "| sed p | grep 'not exist'",
                        "| cat >replies; grep 'not exist' replies"):
-            self.passes(f"{FAILING} {ending}")
+            self.captures(f"{FAILING} {ending}")
+
+    def with_ts(self, script):
+        """Defines a stand-in for ts(1), which 'localhsm run' recognizes only by its name."""
+        os.chmod(self.estate.write("ts", f"#!{sys.executable} -I\nprint(open(0).read())"), 0o755)
+        return f"PATH=$PWD:$PATH; rm -f replies; s() {{ {FAILING}; }}; {script}"
+
+    def test_a_reply_that_a_filter_appends_to_a_log_is_not_handled(self):
+        for script in ("exec >>log 2>&1; s | jq -c .", "{ s 2>&1 | sed p; } >>log 2>&1", "s | ts >>log",
+                       "exec > >(ts >>log) 2>&1; s"):
+            self.fails(self.with_ts(script), UNKNOWN_USER)
+        self.assertRegex(self.start(self.with_ts("s | ts >>log")).stderr, "does a log.*standard error or ts")
+
+    def test_a_test_can_collect_filtered_replies_in_a_file(self):
+        for script in ("s | jq -c . >>replies", "s | cat >>replies 2>&1", "{ s | jq -c .; } >replies 2>&1",
+                       "s | ts >replies", "exec >>log 2>&1; s | cat >>replies"):
+            self.captures(self.with_ts(f"{script}; grep -q 'not exist' replies"))
+
+    def test_a_note_names_the_last_command_whose_captured_error_is_excused(self):
+        script = f"replies=$({session(LOGIN_ADMIN, SHARE, CHANGE)})"
+        done = self.start(script)
+        self.assertEqual((0, "user change-password"), (done.status, NOTE.fullmatch(done.stderr)[1]))
+        self.assertEqual(1, self.start(script, "--fail-on", "any").status)
+
+    def test_there_is_no_note_if_the_captured_error_has_another_excuse(self):
+        self.assertEqual("", self.start(f"replies=$({FAILING})", "--fail-on", "never").stderr)
+        self.passes(f"replies=$({session(LOGIN_ALICE, DELETE)})")
+        self.passes(f"replies=$({session(LOGIN_ADMIN, CHANGE, CREATE, CHANGE)})")
+
+    def test_a_captured_error_does_not_excuse_the_same_error_elsewhere(self):
+        self.fails(f"replies=$({FAILING}); {FAILING}", UNKNOWN_USER)
+        self.fails(f"{FAILING}; replies=$({FAILING})", UNKNOWN_USER)
 
     def test_a_loop_captures_a_reply_although_its_body_runs_a_filter(self):
         loop = 'while read -r line; do jq -n --arg line "$line" \'$line\'; done'
-        self.passes(f"{FAILING} | {loop}")
+        self.captures(f"{FAILING} | {loop}")
         self.fails(f"{FAILING} | {{ sed -u p; true; }}", UNKNOWN_USER)
 
     def test_a_script_can_drain_the_pipe_after_it_has_checked_the_reply(self):
         for ending in ("{ grep -q 'not exist' && cat >/dev/null; }",
                        "{ grep -q 'not exist'; status=$?; cat >/dev/null; exit $status; }"):
-            self.passes(f"set -o pipefail; {FAILING} | {ending}")
+            self.captures(f"set -o pipefail; {FAILING} | {ending}")
         self.fails(f"{FAILING} | cat >/dev/null", UNKNOWN_USER)
 
     def test_capturing_is_not_advised_for_a_command_that_is_always_invalid(self):
@@ -215,6 +270,24 @@ class SessionsTest(LabTest):
         self.fails(session(login, "deleteUser CO alice", "I", "I", "quit", program=CMU), "'deleteUser'")
         self.passes(session(login, "createUser CU alice Other-passw0rd", "y", "I", "I",
                             "deleteUser CU carol", "I", "I", "logoutHSM", "logoutHSM", "quit", program=CMU))
+
+    def create_alice_with_expect(self, password, answers, *options):
+        unavailable.need_package("expect")
+        self.estate = self.lab.estate("sdk3")
+        self.estate.write("retry.exp", RETRY)
+        return self.start(f"expect retry.exp '{password}' 'createUser CU alice Other-passw0rd' {answers}", *options)
+
+    def test_an_error_is_recorded_if_the_script_exits_at_the_retry_prompt(self):
+        done = self.create_alice_with_expect("Wr0ng-pass", "")
+        self.assertEqual(1, done.status)
+        self.assertRegex(done.stderr, "'createUser' failed.*\n  Cause: .*login had failed")
+        self.assertIn("returned 1 error", self.create_alice_with_expect(PASSWORD, "R", "--fail-on", "any").stderr)
+
+    def test_a_negative_test_may_exit_at_the_retry_prompt_and_an_answered_error_counts_once(self):
+        for answers in "", "R A":
+            done = self.create_alice_with_expect(PASSWORD, answers)
+            self.assertEqual((0, ""), (done.status, done.stderr))
+        self.assertIn("returned 1 error", self.create_alice_with_expect(PASSWORD, "R A", "--fail-on", "any").stderr)
 
 
 if __name__ == "__main__":
