@@ -340,6 +340,88 @@ class CloneTest(ApplyTest):
             self.assertNotIn("Earlier changes", refusal)
 
 
+class LostSourceTest(ApplyTest):
+    def setUp(self):
+        super().setUp()
+        self.estate.lab_command("set", "password-cost", "fast")
+        self.clusters = [cluster([secret_key("aes", {"key-length-bytes": 16})]),
+                         cluster(fields={"name": "middle", "source": "ci"}),
+                         cluster(fields={"name": "last", "source": "middle"})]
+
+    def down(self, *names):
+        for name in names:
+            self.estate.lab_command("down", name, "--yes")
+
+    def test_lost_source_is_refused_and_the_printed_command_restores_it(self):
+        self.apply(*self.clusters)
+        for lost in ["ci"], ["ci", "middle"]:
+            self.down(*lost)
+            refusal = self.run_apply(self.clusters).data
+            self.assertIn("clusters[0]: cluster ci doesn't exist", refusal)
+            self.estate.shell(re.search("run '(localhsm up .*)'", refusal)[1], env={"AWS_REGION": "eu-west-1"})
+            self.apply(*self.clusters)
+            self.estate.lab_command("compare", "ci", "last")
+
+    def test_no_command_is_printed_if_the_hsm_types_differ(self):
+        self.clusters[0]["hsm-type"] = "hsm1.medium"
+        self.apply(*self.clusters[:2])
+        self.down("ci")
+        refusal = self.run_apply(self.clusters[:2]).data
+        self.assertIn("Restore the cluster from a backup", refusal)
+        self.assertNotIn("localhsm up", refusal)
+
+    def test_lost_middle_clone_is_refused_if_it_has_generated_a_key(self):
+        self.clusters[1]["keys"] = [secret_key("aes", {"label": "own", "key-length-bytes": 16})]
+        self.apply(*self.clusters)
+        self.down("middle")
+        self.assertIn("cluster middle doesn't exist", self.run_apply(self.clusters).data)
+
+    def test_clusters_are_created_again_if_no_key_is_lost(self):
+        self.apply(*self.clusters)
+        for lost in ["middle"], ["last", "middle"], ["ci", "middle", "last"]:
+            self.down(*lost)
+            self.apply(*self.clusters)
+            self.estate.lab_command("compare", "ci", "last")
+
+    def test_error_for_a_clusters_region_names_a_command_that_works(self):
+        refusal = self.run_apply([self.clusters[0], {**self.clusters[1], "region": "eu-west-1"}]).data
+        self.apply(self.clusters[0])
+        command = re.search("run '(localhsm up --clone-of .*)'", refusal)[1]
+        made = self.estate.shell(command.replace("ID", "ci").replace("REGION", "eu-west-1")).data
+        self.assertEqual(made["region"], "eu-west-1")
+
+
+class NewPasswordTest(ApplyTest):
+    def setUp(self):
+        super().setUp()
+        self.estate.lab_command("set", "password-cost", "fast")
+        self.second = {"username": "second", "role": "admin", "password": lab.PASSWORD}
+        self.source = cluster(fields={"users": [{**self.second, "mfa": True}]})
+
+    def registrations(self, name):
+        cluster_id = self.estate.shell(f'eval "$(localhsm env)"; printf $LOCALHSM_CLUSTER_{name.upper()}').stdout
+        user, = (each for each in self.estate.ask("user", "list", "--cluster-id", cluster_id)["users"]
+                 if each["username"] == "second")
+        return bool(user["mfa"]), bool(user["quorum"])
+
+    def test_user_with_mfa_keeps_the_quorum_registration_in_a_clone(self):
+        self.source["quorum-values"] = {"user": 2, "quorum": 2}
+        clone = cluster(fields={"name": "copy", "source": "ci", "users": [{**self.second, "password": "An0ther-Pass"}]})
+        self.apply(self.source, clone)
+        self.assertEqual(self.registrations("copy"), (True, True))
+        self.assertEqual(self.apply(self.source, clone)[:2], (0, 0))
+
+    def test_user_with_mfa_keeps_the_quorum_registration_in_an_existing_cluster(self):
+        self.apply(self.source)
+        self.apply({**self.source, "users": [{**self.second, "password": "An0ther-Pass"}]})
+        self.assertEqual(self.registrations("ci"), (True, True))
+
+    def test_new_password_registers_no_other_user(self):
+        self.apply({**self.source, "users": [self.second]})
+        self.apply({**self.source, "users": [{**self.second, "password": "An0ther-Pass"}]})
+        self.assertEqual(self.registrations("ci"), (False, False))
+
+
 class CloneQuorumTest(ApplyTest):
     def setUp(self):
         super().setUp()
