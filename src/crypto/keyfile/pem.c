@@ -207,6 +207,8 @@ int crypto_key_from_pem(const char *path, const struct secret *pem, enum key_cla
 		 : refuse_file(&file, ERR_PEM_INVALID, err);
 	if (rc == ERR_PEM_INVALID && class == KEY_CLASS_PRIVATE)
 		error_advise(err, "The file must contain one unencrypted private key.");
+	if (rc == ERR_PEM_INVALID && file.count > 0 && file.pieces[0].piece == PIECE_ENCRYPTED)
+		rc = error_classify(err, rc, CAUSE_ENCRYPTED_KEY, 0);
 	crypto_clear_errors();
 	EVP_PKEY_free(key);
 	key_file_done(&file);

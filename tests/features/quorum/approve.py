@@ -134,6 +134,14 @@ class ApproveTest(SigningTest):
             self.refuses("Invalid token file token")
         self.assertIn("regular file", self.estate.run("localhsm", "approve", ".").data)
 
+    def test_encrypted_key_is_referred_to_sign_token(self):
+        self.begin(OFFICERS, LOGIN_ADMIN, f"{GENERATE} user")
+        for command in "pkcs8 -topk8", "pkcs8 -topk8 -outform DER", "rsa -traditional -aes256":
+            self.estate.shell(f"openssl {command} -in bob.key -passout pass:secret -out encrypted")
+            self.refuses("share/localhsm/sign-token", "--key", "encrypted")
+            self.assertNotRegex(str(self.estate.run("localhsm", "approve", "token", "--key", "encrypted",
+                                                    env={"LOCALHSM_ERROR_DETAIL": "1"})), "openssl|unencrypted")
+
     def test_restored_cluster_uses_the_signing_keys_of_its_source(self):
         self.estate = self.lab.estate(OFFICERS)
         self.estate.lab_command("clock", "advance", "--by", "1d")
