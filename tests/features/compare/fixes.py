@@ -266,6 +266,17 @@ class FixingTest(LabTest):
         left = self.fix()["differences"]
         self.assertEqual([("password", "alice")], [(each["kind"], each["name"]) for each in left])
 
+    def test_user_whom_a_quorum_keeps_from_being_replicated_gets_a_check_of_the_password(self):
+        self.must(self.source, "admin", self.make("erin"), self.make("fay"))
+        self.must(self.destination, "admin", self.make("fay"))
+        for cluster in self.source, self.destination:
+            self.must(cluster, "admin", "quorum token-sign set-quorum-value --service user --value 2")
+        missing, different = sorted(self.compare()["differences"], key=lambda each: each["name"])
+        self.assertRegex(json.dumps(missing), "user create .*The password hashes will still differ")
+        self.assertEqual("password", different["kind"])
+        self.assertIn("log in to both clusters with the same password", different["reason"])
+        self.assertNotIn("user replicate", json.dumps([missing, different]))
+
     def test_user_who_owns_keys_can_be_deleted_after_the_keys(self):
         self.must(self.source, "admin", self.drop("gus"), self.make("gus", "admin"), self.drop("hal"))
         for name in "gus", "hal":
