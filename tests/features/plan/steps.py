@@ -46,6 +46,8 @@ class Operator:
         self.runbook_options, self.runbook_status = [], 0
         self.home = source  # The cluster that the current section leads to.
         self.has_new_keys = False
+        self.attendees = ""
+        self.has_approvers = False  # True if the current step says that it needs approvals.
 
     # Reading the plan
 
@@ -54,9 +56,11 @@ class Operator:
         self.sections = {section: [parse_step(re.sub(*self.edit, step) if self.edit else step)
                                    for step in plan[section]] for section in ("first", "cut-over", "way-back")}
         self.downtime, self.runbook_status = " ".join(plan["downtime"]), 0
+        self.attendees = " ".join(plan["present"])
 
     def follow(self, section):
         for step in self.sections[section]:
+            self.has_approvers = any(action == "expect_approvers" for action, _ in step)
             try:
                 for action, sentence in step:
                     self.used_actions.add(action)
@@ -136,6 +140,10 @@ class Operator:
 
     def exclude_keys(self, sentence):
         self.options += ["--leave-key", *sentence["references"].split()]
+
+    def expect_approvers(self, sentence):
+        if f"so {sentence['value']} admins must be available" not in self.attendees:
+            raise Outage("The plan doesn't ask the approvers to attend.")
 
     def expect_incomplete_run(self, _):
         self.runbook_status = 1
@@ -267,7 +275,7 @@ class Operator:
 
     def set_kmsuser_password(self, _):
         # Only in place can nobody get the approvals before the outage begins.
-        may_wait = self.source == self.destination or not self.account.kms_may_fail
+        may_wait = self.has_approvers and (self.source == self.destination or not self.account.kms_may_fail)
         self.account.as_admin(self.home, f"user change-password --username kmsuser --role crypto-user --password "
                                          f"{PASSWORD}", quorum="user" if may_wait else None)
 
@@ -301,7 +309,7 @@ def to_clone(estate):
 
 def in_place(estate):
     account = Account(estate, Signer)
-    source = account.create_source("--hsm-type", "hsm1.medium", has_key_store=True)
+    source = account.create_source("--hsm-type", "hsm1.medium", "--admins", "3", "--quorum", "2", has_key_store=True)
     return account, source, source, ["--to", "cluster"]
 
 

@@ -173,7 +173,9 @@ class Operator:
         if self.repair_source():
             return True
         sharees = re.findall(r"shared with user (\w+).*or create that user", text)
-        if self.relabel_keys() or self.match_clone() or self.create_sharees(sharees):
+        replicas = re.findall(r"shared with user (\w+).*with 'user replicate'", text)
+        if (self.relabel_keys() or self.match_clone() or self.create_sharees(sharees)
+                or any([self.world.replicate_user(name) for name in sorted(replicas)])):
             self.collect()
             return self.plan()
         if "Choose one with --key-usage" in text and not self.plan_options:

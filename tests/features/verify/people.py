@@ -90,8 +90,9 @@ class Session(LiveSession):
         self.sign_challenges(name)
         return self.attempt("\n".join(("", *replies)))
 
-    def login(self, name, role, password=PASSWORD, with_mfa=False):
+    def login(self, name, role, password=PASSWORD, with_mfa=False, cluster=None):
         line = f"login --username {name} --role {role} --password {password}"
+        line += f" --cluster-id {cluster}" if cluster else ""
         return self.answer_challenge(name, f"{line} mfa-token-sign") if with_mfa else self.attempt(line)
 
     def register(self, name):

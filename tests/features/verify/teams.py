@@ -85,6 +85,13 @@ class World(worlds.World):
     def create_user(self, side, name, role):
         return self.as_admin(side, "user", f"user create --username {name} --role {role} --password {PASSWORD}")
 
+    def replicate_user(self, name):
+        with self.session("source", "admin") as session:
+            has_mfa = bool(self.users("destination")["admin"]["mfa"])
+            return (session and session.login("admin", "admin", with_mfa=has_mfa, cluster=self.destination)
+                    and session.attempt(f"user replicate --username {name} --role crypto-user --source-cluster-id "
+                                        f"{self.source} --destination-cluster-id {self.destination}"))
+
     def own_keys(self, user):
         """Returns the labels of a user's keys on the source, by reference."""
         listed = self.as_user("source", user, "key list --verbose --max-items 99") or {"matched_keys": []}
