@@ -53,6 +53,7 @@ feature_tests = {
   'migration/in_place_run': ['long'],
   'migration/interference': ['long', 'exhaustive'],
   'migration/kms_run': ['long'],
+  'migration/label_rule': ['thorough'],
   'migration/runbook': ['long', 'exhaustive'],
   'migration/runbook_advice': ['long'],
   'migration/runbook_faults': ['long'],

@@ -90,9 +90,32 @@ class LabelTest(TeamCase):
         self.make_estate(directory=self.estate.path("lists"))
         self.migrate()
 
+    def test_our_public_key_must_not_have_the_label_of_their_secret_key(self):
+        self.ask(self.other, "bob", *AES, "signer")
+        for _ in "before alice exists", "afterward":
+            self.plan_it(self.other, "--leave-user", "bob")
+            self.assertStops('same labels as keys to migrate.*\n +0x\\w+ "signer" of another user')
+            self.estate.cli("user", "create", "--username", "alice", "--role", "crypto-user", "--password", PASSWORD,
+                            "--cluster-id", self.other, as_user=lab.ADMIN)
+
+    def share_label_on_the_source(self):
+        self.plan_it(self.other, *self.collect(self.source, self.other), "--leave-user", "bob")
+        self.paste_options()
+        self.migrate("--preflight")
+
+    def test_teams_keep_a_label_that_a_secret_key_and_a_public_key_already_share(self):
+        self.add_user(self.source, "bob", "signer")
+        self.ask(self.other, "bob", *AES, "signer")
+        self.share_label_on_the_source()
+
+    def test_second_team_can_follow_if_the_first_teams_search_is_already_ambiguous(self):
+        self.add_user(self.source, "bob")
+        for cluster in (self.source, self.other) * 2:
+            self.add_pair(cluster, "bob", "signer")
+        self.share_label_on_the_source()
+
     def test_neither_their_secret_keys_nor_our_own_copies_conflict(self):
-        for label in "data", "signer":
-            self.ask(self.other, "bob", *AES, label)
+        self.ask(self.other, "bob", *AES, "data")
         self.plan_it(self.other, "--leave-user", "bob")
         self.verify(self.migrate())
         wrong = self.estate.write("wrong", self.mistyped())
@@ -143,6 +166,25 @@ class OptionTest(TeamCase):
         self.assertRegex(self.failed_preflight(), "Warning: Keys will be shared with these users.*\n +bob")
         self.verify(self.migrate())
         self.assertEqual(len(self.find(other, "bob", "ours")), 1)
+
+    def test_a_user_whom_a_clone_lacks_is_replicated_unless_a_quorum_forbids_it(self):
+        self.add_approvers("officer")
+        clone = self.up("hsm2m.medium", "--source-backup-id", self.estate.newest_backup())
+        self.add_user(self.source, "carol")
+        self.ask(self.source, "alice", *AES, "ours", "--share-crypto-users", "carol")
+        self.plan_it(clone, "--leave-user", "bob", "carol")
+        self.assertStops("copy that user to the clone with 'user replicate'")
+        self.estate.freeze()
+        self.estate.ask("user", "replicate", "--username", "carol", "--role", "crypto-user", "--source-cluster-id",
+                        self.source, "--destination-cluster-id", clone,
+                        as_user={**lab.ADMIN, **{f"DESTINATION_{name}": value for name, value in lab.ADMIN.items()}})
+        self.plan_it(*self.options)
+        self.migrate()
+        self.assertEqual(len(self.find(clone, "carol", "ours")), 1)
+        self.estate.restore()
+        self.ask(clone, "admin", "quorum", "token-sign", "set-quorum-value", "--service", "user", "--value", "2")
+        self.plan_it(*self.options)
+        self.assertStops("create that user on the destination.* Have 2 admins ready")
 
     def test_the_preflight_says_how_to_migrate_a_shared_key_that_has_a_namesake(self):
         self.ask(self.source, "alice", *AES, "ours", "--share-crypto-users", "bob")
@@ -199,7 +241,9 @@ class SlipTest(TeamCase):
     def test_lost_mfa_must_be_enabled_again(self):
         output = self.preflight_after_losing_mfa(self.up())
         self.assertRegex(output, "Warning: .*enable it again with 'user change-mfa token-sign'.*\n +alice")
-        self.assertNotIn("'localhsm plan", output)
+        self.assertNotIn("new inventory", output)
+        self.plan_it(*self.options, *re.search("append (--leave-setting mfa)", output)[1].split())
+        self.migrate("--preflight")
 
     def test_the_terms_allow_creating_an_excluded_admin_by_hand(self):
         self.add_admin(self.source, "officer")
@@ -282,6 +326,54 @@ class InPlaceTest(TeamCase):
         output = self.migrate("--allow-warnings")
         self.assertEqual(output.stdout.count("- Overridden with --allow-warnings"), 2)
         self.verify(output)
+
+    def test_a_key_that_an_application_keeps_replacing_can_be_excluded(self):
+        self.ask(self.source, "alice", *AES, "hourly")
+        self.plan_it(*IN_PLACE, *self.collect())
+        self.ask(self.source, "alice", "key", "delete", "--filter", "attr.label=hourly")
+        self.ask(self.source, "alice", *AES, "hourly")
+        self.assertStops("plan with --leave-key LABEL, and run the runbook with --allow-new-keys", "--allow-new-keys")
+        self.plan_it(*self.options, "--leave-key", "hourly")
+        self.verify(self.migrate("--allow-new-keys"))
+
+    def plan_with_an_unsynchronized_key(self):
+        hsms = self.estate.lab_command("cloudhsmv2", "describe-clusters").answer["Clusters"][0]["Hsms"]
+        self.estate.lab_command("fault", "set", "--kind", "lost-write", "--hsm-id", hsms[1]["HsmId"])
+        self.ask(self.source, "alice", *AES, "fresh")
+        self.estate.lab_command("fault", "clear")
+        self.plan_it(*IN_PLACE, *self.collect())
+        self.estate.lab_command("clock", "advance", "--by", "2h")
+
+    def start_migration(self):
+        self.estate.lab_command("cloudhsmv2", "modify-cluster", "--cluster-id", self.source, "--hsm-type",
+                                "hsm2m.medium")
+
+    def test_a_key_that_was_synchronized_after_the_plan_counts_as_migrated(self):
+        self.plan_with_an_unsynchronized_key()
+        output = self.migrate("--allow-warnings").stdout
+        self.assertIn("2 of 2 keys were migrated", output)
+        self.assertNotIn("failed", output)
+
+    def test_such_a_key_still_fails_if_it_is_lost(self):
+        self.plan_with_an_unsynchronized_key()
+        self.start_migration()
+        self.ask(self.source, "alice", "key", "delete", "--filter", "attr.label=fresh")
+        output = str(self.migrate("--allow-warnings", status=1))
+        self.assertRegex(output, '(?s)"fresh".*roll back')
+        self.assertNotRegex(output, "2 of 2 keys|--allow-new-keys")
+
+    def test_a_harmless_warning_advises_no_rollback_during_the_migration(self):
+        self.plan_it(*IN_PLACE)
+        self.estate.lab_command("cloudhsmv2", "create-hsm", "--cluster-id", self.source, "--availability-zone",
+                                self.estate.zone())
+        self.estate.lab_command("set", "lag", "realistic")
+        self.start_migration()
+        self.assertRegex(self.migrate("--preflight", "--allow-warnings", status=None).stdout,
+                         r"plan expects 2\. Find out who made the change\.\n")
+
+    def test_the_advice_to_set_passwords_again_mentions_mfa_and_approvers(self):
+        self.plan_it(*IN_PLACE)
+        self.assertRegex(self.migrate("--preflight").stdout, "set them again.*MFA must then register.*approvers ready")
 
     def test_an_overridden_number_of_hsms_does_not_fail_a_rerun(self):
         self.plan_it(*IN_PLACE)
