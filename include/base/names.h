@@ -16,5 +16,7 @@ const char *names_nearest(const char *word, const char *const *candidates, size_
  * Returns the 32-bit FNV-1a hash of a name. Stored data depends on the result, so don't change it.
  */
 uint32_t names_hash(const char *name, size_t len);
+/* Returns names_hash() of a whole string. */
+uint32_t names_hash_text(const char *name);
 
 #endif

@@ -44,7 +44,7 @@ void diagnose_call(const struct trail_call *call, const char *name, const struct
 
 	if (!diagnostic_path())
 		return;
-	request = names_hash(name, strlen(name)) + names_hash(bytes_text(body), body->len);
+	request = names_hash_text(name) + names_hash(bytes_text(body), body->len);
 	if (call->answer)
 		diagnostic_report_success(request);
 	else

@@ -87,3 +87,8 @@ uint32_t names_hash(const char *name, size_t len)
 		hash = (hash ^ (unsigned char)name[i]) * UINT32_C(16777619);
 	return hash;
 }
+
+uint32_t names_hash_text(const char *name)
+{
+	return names_hash(name, strlen(name));
+}

@@ -45,7 +45,7 @@ static void report(
 		     "quorum values, or mutual TLS settings.",
 	    .fix = "After you create an HSM, repeat describe-clusters until the HSM's state is "
 		   "ACTIVE, and then make the change.",
-	    .request = names_hash(text, strlen(text))});
+	    .request = names_hash_text(text)});
 }
 
 /* Returns true if 'change', which has the type 'type', makes up for a change that was missed. */

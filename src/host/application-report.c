@@ -172,7 +172,7 @@ static bool is_new_note(struct application *application, uint32_t hash)
 
 bool application_report_note(struct application *application, const char *cause, const char *fix)
 {
-	if (!is_new_note(application, names_hash(cause, strlen(cause))))
+	if (!is_new_note(application, names_hash_text(cause)))
 		return false;
 	application_send_to_run(
 	    application, (struct diagnostic){

@@ -141,7 +141,7 @@ static bool begin_counting(const struct application *application)
 	if (!risk_is_watched(application))
 		return false;
 	name = getenv(CURRENT_TEST_VARIABLE);
-	test = name ? names_hash(name, strlen(name)) : 0;
+	test = name ? names_hash_text(name) : 0;
 	pthread_mutex_lock(&mutex);
 	if (process != getpid() || counts.test != test)
 		restart_counts(test);
@@ -256,7 +256,7 @@ void risk_count_login(const struct application *application, const struct connec
 		return;
 	/* If the application never logged out, it is recovering from a lost connection. */
 	if (counts.logged_in != application &&
-	    ++find_repeat(&counts.logins, names_hash(user, strlen(user)))->count >= RISK_REPEATS)
+	    ++find_repeat(&counts.logins, names_hash_text(user))->count >= RISK_REPEATS)
 		report_once(application, &(struct risk_finding){.risk = RISK_REPEATED_LOGIN});
 	counts.logged_in = application;
 	counts.logout_thread = 0;

@@ -53,8 +53,7 @@ static const char *short_escape(char c)
 	}
 }
 
-/* Beyond U+FFFF a character is two escapes, of the halves that it has in UTF-16. */
-static void append_escape(struct bytes *out, uint32_t code)
+void json_print_escape(uint32_t code, struct bytes *out)
 {
 	if (code > 0xffff) {
 		code -= 0x10000;
@@ -76,7 +75,7 @@ static size_t append_character(struct bytes *out, const char *text, size_t len)
 	if (escape)
 		bytes_append_text(out, escape);
 	else if (n > 0 && utf8_is_unsafe(text, n))
-		append_escape(out, utf8_code(text, n));
+		json_print_escape(utf8_code(text, n), out);
 	else if (n == 0)
 		bytes_append_text(out, "\xef\xbf\xbd");
 	else

@@ -16,7 +16,7 @@ static uint32_t hash_search(const struct command_context *context, const char *l
 	const struct app *app = context->app;
 	const char *username = connection_username(app->connection);
 
-	return names_hash(username, strlen(username)) * 31 + names_hash(label, strlen(label));
+	return names_hash_text(username) * 31 + names_hash_text(label);
 }
 
 void search_note_prepare(struct command_context *context, const struct key_filter *filter)

@@ -40,7 +40,7 @@ static void count_search(const struct call *call, const struct list *conditions)
 			return;
 		if (starts_with(condition, LABEL_CONDITION))
 			label = condition + strlen(LABEL_CONDITION);
-		hash ^= names_hash(condition, strlen(condition));
+		hash ^= names_hash_text(condition);
 	}
 	risk_count_search(call->application, hash, label);
 }

@@ -41,9 +41,7 @@ static bool check_key(EVP_PKEY *key, char *reason)
 		if (bits >= RSA_BITS_MIN && bits <= RSA_BITS_MAX)
 			return refuse(
 			    reason, "the RSA key's public exponent is longer than 64 bits");
-		snprintf(reason, REASON_MAX,
-		    "the RSA key is %d bits long, but must be %d to %d bits long", bits,
-		    RSA_BITS_MIN, RSA_BITS_MAX);
+		crypto_explain_rsa_size(bits, reason, REASON_MAX);
 		return false;
 	}
 	if (EVP_PKEY_is_a(key, "EC") && !crypto_is_ec(key))

@@ -154,7 +154,6 @@ static void append_escaped(const char *text, size_t left, struct bytes *out)
 {
 	while (left > 0) {
 		size_t len = 0;
-		uint32_t c;
 
 		while (len < left && (unsigned char)text[len] < 0x80)
 			len++;
@@ -164,12 +163,7 @@ static void append_escaped(const char *text, size_t left, struct bytes *out)
 		len = utf8_length(text, left);
 		if (len == 0)
 			return;
-		c = utf8_code(text, len);
-		if (c >= 0x10000)
-			bytes_append_format(out, "\\u%04x\\u%04x", 0xd800 + ((c - 0x10000) >> 10),
-			    0xdc00 + (c & 0x3ff));
-		else
-			bytes_append_format(out, "\\u%04x", c);
+		json_print_escape(utf8_code(text, len), out);
 		text += len;
 		left -= len;
 	}

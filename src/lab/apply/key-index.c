@@ -7,16 +7,11 @@
 #include <string.h>
 #include <strings.h>
 
-static uint64_t hash_label(const char *label)
-{
-	return names_hash(label, strlen(label));
-}
-
 struct declared_half *declared_find_half(const struct declared_cluster *cluster, const char *owner,
     enum key_class class, const char *label)
 {
-	for (struct hash_link *link = hash_table_find(&cluster->halves, hash_label(label)); link;
-	    link = hash_table_find_next(link)) {
+	for (struct hash_link *link = hash_table_find(&cluster->halves, names_hash_text(label));
+	    link; link = hash_table_find_next(link)) {
 		struct declared_half *half = HASH_ITEM(link, struct declared_half, link);
 
 		if (half->class == class && strcmp(half->label, label) == 0 &&
@@ -41,7 +36,7 @@ int declared_index_key(
 		if (!hash_table_reserve(&cluster->halves))
 			return error_raise(err, ERR_MEMORY);
 		half->key = key;
-		hash_table_add(&cluster->halves, &half->link, hash_label(half->label));
+		hash_table_add(&cluster->halves, &half->link, names_hash_text(half->label));
 	}
 	return 0;
 }

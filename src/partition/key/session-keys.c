@@ -25,11 +25,6 @@ static struct session_key *find(const struct session_keys *keys, uint64_t handle
 	    hash_table_find(&keys->indexes[SESSION_KEY_HANDLE], handle), SESSION_KEY_HANDLE);
 }
 
-static uint64_t hash_label(const char *label)
-{
-	return names_hash(label, strlen(label));
-}
-
 static uint64_t hash_id(const void *id, size_t len)
 {
 	return names_hash(id, len);
@@ -42,7 +37,7 @@ static void insert_spare(struct session_keys *keys)
 	const struct key_view *view = &key->object.view;
 	const uint64_t hashes[SESSION_KEY_INDEXES] = {
 	    [SESSION_KEY_HANDLE] = view->reference,
-	    [SESSION_KEY_LABEL] = hash_label(view->label),
+	    [SESSION_KEY_LABEL] = names_hash_text(view->label),
 	    [SESSION_KEY_ID] = hash_id(view->id, view->id_len),
 	};
 
@@ -118,7 +113,7 @@ static bool choose_index(
 		*hash = hash_id(query->id, query->id_len);
 	} else if (query->label) {
 		*index = SESSION_KEY_LABEL;
-		*hash = hash_label(query->label);
+		*hash = names_hash_text(query->label);
 	}
 	return query->by_handle || query->id || query->label;
 }

@@ -79,7 +79,7 @@ void pg_end(struct pg_db *db)
  */
 static int64_t lock_number(const struct pg_db *db)
 {
-	return names_hash(db->address.name, strlen(db->address.name)) >> 1;
+	return names_hash_text(db->address.name) >> 1;
 }
 
 /*
