@@ -1,4 +1,4 @@
-# The command-line framework. It knows nothing about HSMs, and depends only on src/base and src/json.
+# The command-line framework. It depends only on src/base and src/json.
 
 sources = files(
   'args.c',
