@@ -387,8 +387,9 @@ class LostSourceTest(ApplyTest):
         refusal = self.run_apply([self.clusters[0], {**self.clusters[1], "region": "eu-west-1"}]).data
         self.apply(self.clusters[0])
         command = re.search("run '(localhsm up --clone-of .*)'", refusal)[1]
-        made = self.estate.shell(command.replace("ID", "ci").replace("REGION", "eu-west-1")).data
-        self.assertEqual(made["region"], "eu-west-1")
+        self.estate.shell(command.replace("ID", "ci").replace("REGION", "eu-west-1"))
+        abroad, = self.estate.lab_command("cloudhsmv2", "describe-clusters", "--region", "eu-west-1").answer["Clusters"]
+        self.estate.lab_command("compare", "ci", abroad["ClusterId"])
 
 
 class NewPasswordTest(ApplyTest):
