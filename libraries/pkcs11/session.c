@@ -8,6 +8,7 @@
 #include "localhsm/client.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #define GENERATION_SHIFT 16
 /*
@@ -268,6 +269,18 @@ struct result session_info(const struct session *session, CK_SESSION_INFO *info)
 	return RESULT_OK;
 }
 
+/* A drill masks the password even if the login is refused before an HSM checks the password. */
+static void offer_password(const unsigned char *pin, CK_ULONG len)
+{
+	const unsigned char *colon = memchr(pin, ':', len);
+	const size_t start = colon ? (size_t)(colon + 1 - pin) : 0;
+	struct secret password = SECRET_INIT;
+
+	if (secret_set(&password, pin + start, len - start) == 0)
+		ports_offer_password(&module.application.host.ports, &password);
+	secret_done(&password);
+}
+
 struct result session_login(
     struct session *session, CK_USER_TYPE type, const unsigned char *pin, CK_ULONG len)
 {
@@ -276,6 +289,8 @@ struct result session_login(
 	struct error err = ERROR_INIT;
 	int rc;
 
+	if (pin && module.application.host.ports.trial)
+		offer_password(pin, len);
 	if (type != CKU_USER)
 		return refuse(CKR_USER_TYPE_INVALID,
 		    "userType is %lu, but CloudHSM supports only CKU_USER. It has no security "

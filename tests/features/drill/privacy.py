@@ -2,9 +2,11 @@
 """Tests where the reports of 'localhsm drill' show a command's logs, and that they mask its passwords."""
 
 import re
+import shlex
 import sys
 
 import lab
+import sanitizers
 from drill_case import PRELUDE, DrillCase
 from lab import PASSWORD
 from namespaces import WITH_MOUNTS, WITHOUT_MOUNTS, one_of
@@ -19,6 +21,14 @@ SAVE_ALL = tuple(word for name in SAVED for word in ("--save", name))
 # The script has only two requests, so a whole drill is short. Its rerun fails.
 LOGGING = """exec >>job.log 2>&1; echo a private line
     [ ! -e failed ] && localhsm kms list-keys || { touch failed; exit 1; }"""
+# The first login has no username, and the second one is for a security officer.
+MALFORMED_LOGINS = """import ctypes as c, sys
+library, slot, count, session = c.CDLL(sys.argv[1]), c.c_ulong(), c.c_ulong(1), c.c_ulong()
+library.C_Initialize(None), library.C_GetSlotList(1, c.byref(slot), c.byref(count))
+library.C_OpenSession(slot, c.c_ulong(6), None, None, c.byref(session))
+for user_type, pin in (1, b"N0-username"), (0, b"admin:S0-secret"):
+    library.C_Login(session, c.c_ulong(user_type), pin, c.c_ulong(len(pin)))
+"""
 
 
 def logs_in(report):
@@ -151,6 +161,24 @@ Set CLOUDHSM_PIN=<USERNAME>:<PASSWORD> first.
             "+ CLOUDHSM_PIN=alice:... cloudhsm-cli key lst", "+ export 'CLOUDHSM_PIN=alice:... CLOUDHSM_ROLE=admin",
             "+ DESTINATION_CLOUDHSM_PIN='alice:... true", 'declare -x CLOUDHSM_PIN="alice:...', "CLOUDHSM_PIN=...",
             "Set CLOUDHSM_PIN=<USERNAME>:<PASSWORD> first."])
+
+    def test_pin_is_masked_in_the_variable_that_it_came_from(self):
+        text = self.error_of("""set -x; first=Secret-1 second='Secret 2'
+            CLOUDHSM_PIN=alice:$first cloudhsm-cli key lst; export CLOUDHSM_PIN="alice:$second" """)
+        self.assertIn("+ first=...\n", text)
+        self.assertNotIn("Secret", text)
+
+    def test_new_password_is_masked_if_the_admin_cannot_log_in(self):
+        text = self.error_of("""export CLOUDHSM_ROLE=admin CLOUDHSM_PIN=admin:Wr0ng-password
+            cloudhsm-cli user create --username dave --role crypto-user --password N3w-secret; echo one N3w-secret""")
+        self.assertIn("one ...\n", text)
+
+    def test_password_of_a_malformed_pkcs11_login_is_masked(self):
+        self.estate.write("login.py", MALFORMED_LOGINS)
+        login = [*sanitizers.assignments(sanitizers.for_python()), sys.executable, "login.py",
+                 lab.built("LOCALHSM_TEST_PKCS11", "libcloudhsm_pkcs11.so")[0]]
+        text = self.error_of(f"{shlex.join(login)}; echo one N0-username two S0-secret")
+        self.assertIn("one ... two ...\n", text)
 
     def test_password_that_the_length_limit_cuts_is_masked(self):
         text = self.error_of(f"alice key list >/dev/null; printf '%s%1993s' '{PASSWORD}' end")

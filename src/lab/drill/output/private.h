@@ -211,7 +211,7 @@ void drill_put_findings(struct page *page, const struct problems *problems);
 void drill_say_link(struct page *page, const struct problems *problems, size_t number);
 /*
  * Describes a trial, whether it passed or failed. Includes all of a script's saved output, but only
- * the last lines of a service's log.
+ * the last lines of a service's output.
  */
 void drill_put_trial(
     struct page *page, const struct drill_view *view, const struct drill_trial *trial);
