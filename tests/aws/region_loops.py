@@ -82,7 +82,8 @@ class RegionLoopTest(EndpointTest):
             self.assertEqual("", self.launch(self.python(AUDIT, words, "us-east-1")).stderr)
 
     def test_search_in_a_few_other_regions_still_fails(self):
-        script = "for each in eu-west-1 us-west-2; do localhsm cloudhsmv2 describe-clusters --region $each; done"
+        script = """for each in us-east-2 us-west-1 us-west-2 ca-central-1 eu-central-1 eu-west-1; do
+            localhsm cloudhsmv2 describe-clusters --region $each; done"""
         self.assertIn("looked for resources only in", self.launch(script, status=1).stderr)
 
     def test_no_client_gets_one_of_the_hosts_of_aws(self):

@@ -188,7 +188,9 @@ class ScriptsTest(LabTest):
         self.assertEqual("", self.summary(
             "cloudhsm-cli key delete --filter attr.label=missing\nlocalhsm kms describe-key --key-id alias/missing\n"
             "cloudhsm-cli quorum token-sign generate --service registration --token token.json\n" +
-            "replies=$(" + session(WRONG_LOGIN, LOGIN_ALICE, "logout", f"{GENERATE} a", "logout") + ")", status=0))
+            "replies=$(" + session(WRONG_LOGIN, LOGIN_ALICE, "logout", "logout") + ")", status=0))
+        script = "replies=$(" + session(WRONG_LOGIN, LOGIN_ALICE, "logout", f"{GENERATE} a") + ")"
+        self.assertRegex(self.summary(script, status=0), r"^Note from localhsm run: 'key generate-symmetric aes' .*\n$")
 
     def test_a_success_reports_commands_that_are_invalid_on_any_cluster(self):
         said = self.mistakes(f"cloudhsm-cli key lsit\n{AS_ADMIN} cloudhsm-cli user create --username a-b --role admin "

@@ -283,6 +283,14 @@ class SessionsTest(LabTest):
         self.assertRegex(done.stderr, "'createUser' failed.*\n  Cause: .*login had failed")
         self.assertIn("returned 1 error", self.create_alice_with_expect(PASSWORD, "R", "--fail-on", "any").stderr)
 
+    def test_a_later_success_excuses_an_exit_at_the_retry_prompt(self):
+        unavailable.need_package("expect")
+        self.estate = self.lab.estate("sdk3")
+        self.estate.write("retry.exp", RETRY)
+        create = "createUser CU carol Other-passw0rd"
+        self.passes(f"expect retry.exp Wr0ng-pass '{create}'; " +
+                    session(f"loginHSM CO admin {PASSWORD}", create, "y", "quit", program=CMU))
+
     def test_a_negative_test_may_exit_at_the_retry_prompt_and_an_answered_error_counts_once(self):
         for answers in "", "R A":
             done = self.create_alice_with_expect(PASSWORD, answers)
