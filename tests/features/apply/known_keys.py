@@ -367,8 +367,17 @@ class LostSourceTest(ApplyTest):
         self.apply(*self.clusters[:2])
         self.down("ci")
         refusal = self.run_apply(self.clusters[:2]).data
-        self.assertIn("Restore the cluster from a backup", refusal)
+        self.assertIn("Restore the cluster from its newest backup", refusal)
         self.assertNotIn("localhsm up", refusal)
+
+    def test_command_restores_from_a_later_clone_that_has_the_sources_hsm_type(self):
+        self.clusters[0]["hsm-type"] = "hsm1.medium"
+        self.clusters[2].update({"hsm-type": "hsm1.medium", "source": "ci"})
+        self.apply(*self.clusters)
+        self.down("ci")
+        self.estate.shell(re.search("from last, run '(localhsm up .*)'", self.run_apply(self.clusters).data)[1])
+        self.apply(*self.clusters)
+        self.estate.lab_command("compare", "ci", "last")
 
     def test_lost_middle_clone_is_refused_if_it_has_generated_a_key(self):
         self.clusters[1]["keys"] = [secret_key("aes", {"label": "own", "key-length-bytes": 16})]
