@@ -30,7 +30,8 @@ int plan_step_owner_logs_in(struct candidate *candidate, struct error *err UNUSE
 	if (partition_user_is_locked(&owner->row))
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
 		    "The key's owner, %s, is locked. " UNLOCK_USER, name,
-		    candidate->planner->plan->check_command);
+		    candidate->planner->plan->check_command,
+		    plan_user_approvals(candidate->planner, source));
 	if (inventory_user(&source->cluster, name)->is_unlisted)
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
 		    "The inventory is missing the list of keys for user %s, who owns this key. "
