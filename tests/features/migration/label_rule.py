@@ -24,6 +24,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3] / "scripts" /
 from runbook import accounts, destination_checks, keys, labels  # noqa: E402
 
 PUBLIC, PRIVATE, SECRET = CLASSES = "public-key", "private-key", "secret-key"
+ON_SOURCE = "source", "both", "moves"
 SEED = int(os.environ.get("LOCALHSM_TEST_SEED", "1"))
 ESTATES = 4000
 
@@ -50,7 +51,7 @@ class Estate(NamedTuple):
         return [item for item in self.items if item.place in places]
 
     def source(self):
-        return self.at("source", "both", "moves")
+        return self.at(*ON_SOURCE)
 
     def today(self):
         return self.at("both", "destination")
@@ -143,7 +144,6 @@ class Migration:
 
     def __init__(self, estate):
         self.estate, self.copies, planned = estate, {}, {}
-        self.on_source = self.listed("s", ("source", "both", "moves"), "alice")
         for number, item in enumerate(estate.items):
             if item.place == "destination":
                 continue
@@ -155,7 +155,7 @@ class Migration:
                 key=key if item.is_visible_to("alice") else keys.key_with_label_only(key.reference, key.label),
                 new_label="", is_migrated=is_migrated, label_taken_by=(),
                 known_copy=copy if is_migrated and item.place == "both" else "")
-        self.plan = SimpleNamespace(keys=planned, owners=["alice"])
+        self.plan = SimpleNamespace(keys=planned, owners=["alice"], excluded_users={"bob"})
 
     def key(self, number, side):
         item = self.estate.items[number]
@@ -163,20 +163,23 @@ class Migration:
                         "aes" if item.key_class == SECRET else "ec", item.key_class, {"check-value": str(number)},
                         {"shared-users": (item.sharee,) if item.sharee else ()}, {})
 
-    def listed(self, side, places, user=None):
+    def listed(self, side, places, *users):
         found = [self.key(number, side) for number, item in enumerate(self.estate.items)
-                 if item.place in places and (not user or item.is_visible_to(user))]
+                 if item.place in places and (not users or any(map(item.is_visible_to, users)))]
         return {key.reference: key for key in found}
 
-    def preflight_stops(self, has_filter=True):
+    def preflight_stops(self, has_filter=True, users=("alice",)):
+        """The credentials file has the passwords of 'users'."""
         has_alice, findings, places = self.estate.has_alice, [], ("both", "destination")
         alice = SimpleNamespace(password="known", can_log_in=has_alice)
         admin = Admin(self.listed("d", places), has_filter)
+        seen, present = self.listed("s", ON_SOURCE, *users), [user for user in users if has_alice or user != "alice"]
         source = SimpleNamespace(
-            visible_keys=lambda: self.on_source, account=lambda name: alice,
-            listed_keys=lambda: {reference: key for reference, key in self.on_source.items() if key.owner == "alice"})
-        destination = SimpleNamespace(visible_keys=lambda: self.listed("d", places, "alice") if has_alice else {},
-                                      admin=lambda: admin, accounts=lambda role: [alice], account=lambda name: alice)
+            visible_keys=lambda: seen, account=lambda name: alice,
+            listed_keys=lambda: {reference: key for reference, key in seen.items() if key.owner in users})
+        destination = SimpleNamespace(visible_keys=lambda: self.listed("d", places, *present) if present else {},
+                                      admin=lambda: admin, account=lambda name: alice,
+                                      accounts=lambda role: [SimpleNamespace(can_log_in=bool(present))])
         check = SimpleNamespace(source=source, destination=destination, plan=self.plan,
                                 users=SimpleNamespace(is_missing=lambda name: not has_alice))
         found = destination_checks.DestinationCheck._keys_that_searches_find(check)
@@ -184,9 +187,10 @@ class Migration:
                                     SimpleNamespace(finding=lambda *words: findings.append(words)))
         return bool(findings)
 
-    def final_check_fails(self):
+    def final_check_fails(self, users=("alice",)):
         failures = []
-        labels.check_labels(self.plan, self.on_source, self.listed("d", ("both", "destination", "moves"), "alice"),
+        labels.check_labels(self.plan, self.listed("s", ON_SOURCE, *users),
+                            self.listed("d", ("both", "destination", "moves"), *users),
                             self.copies, SimpleNamespace(fail=lambda *words: failures.append(words)))
         return bool(failures)
 
@@ -217,6 +221,13 @@ class LabelRuleTest(unittest.TestCase):
         self.assertGreater(len(self.harmless), ESTATES / 10)
         self.assertNone(estate for estate in self.harmless
                         if Migration(estate).preflight_stops() and not has_several_secrets_with_our_label(estate))
+
+    def test_rule_is_the_same_if_the_credentials_file_has_the_excluded_teams_password(self):
+        users = "alice", "bob"
+        self.assertNone(estate for estate in self.harmful if not Migration(estate).preflight_stops(users=users))
+        self.assertNone(estate for estate in self.harmless if Migration(estate).preflight_stops(users=users)
+                        and not has_several_secrets_with_our_label(estate)
+                        and not Migration(estate).final_check_fails(users))
 
 
 if __name__ == "__main__":
