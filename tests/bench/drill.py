@@ -6,6 +6,8 @@ usage: drill.py [ROUNDS]
 The first benchmark runs a default drill on two processors. Its script makes ten changes, which create users, keys, and
 a KMS key with an alias. The second benchmark measures the drill's overhead per trial. It tests a command that creates
 ten KMS keys while a cluster has 1,000 keys. The command's own time is measured separately and subtracted.
+The third benchmark shows how the cost of masking passwords grows. It drills a script that prints a password for each of
+its logins and then fails, so that the drill consists of one run and its masked output.
 """
 
 import os
@@ -15,6 +17,7 @@ import time
 
 import bench
 import lab
+import recipes
 
 KEYS, CHANGES = 1000, 10
 COMMAND = ["sh", "-c", f"for i in $(seq {CHANGES}); do localhsm kms create-key || exit; done"]
@@ -65,6 +68,26 @@ def ten_changes(made, rounds):
     print(f"| {len(result.data['trials'])} trials on two processors | {whole:.1f} s | {busy:.1f} s | 60 s |")
 
 
+def masking(made, rounds):
+    estate = lab.Estate(made, "masking")
+    recipes.fast(estate)
+    estate.up("source")
+    bench.title("Masking the passwords of a failed baseline", "Processor time", "Ratio", "Goal")
+    earlier = None
+    for logins in 100, 1000, 10000:
+        estate.write("lines", f"login --username admin --role admin --password {lab.PASSWORD}\nlogout\n" * logins)
+        figures = []
+        for _ in range(rounds):
+            before = busy_seconds()
+            _, result = timed(estate, "localhsm", "drill", "--only", "baseline", "--", "sh", "-c",
+                              "cloudhsm-cli interactive <lines; cat lines; exit 1")
+            figures.append(busy_seconds() - before)
+            assert "--password ..." in result.stderr and lab.PASSWORD not in result.stderr, str(result)
+        busy = bench.median(figures)
+        print(f"| {logins:,} logins | {busy:.3f} s | " + (f"{busy / earlier:.1f} | 12 |" if earlier else "| |"))
+        earlier = busy
+
+
 def count_calls(trial):
     """Counts the KMS calls of a trial. A fault stops the first run at the call whose number is in the trial's name,
     and the second run makes all the calls. The trial of a guess has no such number, and its runs don't stop early."""
@@ -87,6 +110,7 @@ def main(rounds="5"):
         bench.title(f"Drill on {KEYS:,} keys", "A trial of two runs", "The drill's own work", "Goal")
         whole, own = (bench.median(column) for column in zip(*figures))
         print(f"| {len(trials)} trials, one at a time | {whole:.3f} s | {own:.3f} s | 0.3 s |")
+        masking(made, int(rounds))
 
 
 if __name__ == "__main__":
