@@ -107,8 +107,8 @@ class RegionLoopTest(EndpointTest):
         for parameters in ({"RegionNames": ["eu-west-1"]}, {"Filters": [named]}, {"Filters": [enabled, named]},
                            {"Filters": [{**enabled, "Values": ["not-opted-in"]}]}):
             self.refused("InvalidAction", "does not simulate ec2:DescribeRegions.", ec2.describe_regions, **parameters)
-        self.assertEqual(["cn-north-1", "cn-northwest-1"],
-                         [each["RegionName"] for each in self.client("ec2", "cn-north-1").describe_regions()["Regions"]])
+        in_china = self.client("ec2", "cn-north-1").describe_regions()["Regions"]
+        self.assertEqual(["cn-north-1", "cn-northwest-1"], [each["RegionName"] for each in in_china])
 
     @needs_aws_cli
     def test_shell_loop_gets_the_regions_or_fails_the_run(self):

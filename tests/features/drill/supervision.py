@@ -13,7 +13,7 @@ import sys
 import lab
 import signing
 from namespaces import WITH_MOUNTS, WITHOUT_MOUNTS, one_of
-from service_case import LOGIN_GUESS, REQUEST, SERVICE, ServiceCase
+from service_case import LOGIN_GUESS, REQUEST, ServiceCase
 
 SOON = ("--recover-within", "1s")
 WORKERS = """
