@@ -110,7 +110,8 @@ endforeach
 foreach name : ['hints', 'job_control', 'next_steps', 'pasting', 'progress', 'quorum_terminal', 'shells',
   'terminal_test']
   test('terminal' / name, python, args: files('terminal' / name + '.py'), depends: [tested, dumps],
-    env: test_env + table_env, suite: ['terminal', name in ['hints', 'next_steps', 'progress'] ? 'thorough' : []],
+    env: test_env + table_env,
+    suite: ['terminal', {'hints': 'exhaustive', 'next_steps': 'thorough', 'progress': 'thorough'}.get(name, [])],
     timeout: name == 'hints' ? 400 : 180, priority: name in ['hints', 'progress'] ? 5 : 0)
 endforeach
 test('terminal/completion', bash, args: tests / 'terminal' / 'completion.sh',

@@ -6,7 +6,7 @@ api_call = executable('api-call', 'api-call.c', link_with: engine)
 aws_env = base_env + {'LOCALHSM_TEST_API_CALL': api_call.full_path()}
 
 test('aws/compare', find_program('sh'), args: files('alone.sh', 'compare.py'),
-  depends: [programs, api_call], env: aws_env, suite: ['aws', 'thorough'], timeout: 600, priority: 5)
+  depends: [programs, api_call], env: aws_env, suite: ['aws', 'exhaustive'], timeout: 600, priority: 5)
 
 thorough = ['api_members', 'classic_commands', 'endpoint_access', 'kms_commands', 'kms_crypto', 'kms_declared',
   'kms_grants', 'kms_managed', 'kms_multi_region', 'kms_policies', 'kms_refusals', 'kms_regions', 'recorded_answers',

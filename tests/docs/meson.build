@@ -43,7 +43,7 @@ if p11_kit.found() and not is_sanitized
   test('docs/chain/applications', python, args: chains['applications'], depends: [tested, openssl_tested],
     env: openssl_env, suite: ['runbooks', 'thorough'], timeout: 720)
   test('docs/aws_recipe', python, args: files('aws_recipe.py'), depends: [tested, pkcs11_module], env: pkcs11_page_env,
-    suite: ['runbooks', 'thorough'], timeout: 600)
+    suite: ['runbooks', 'exhaustive'], timeout: 600)
 endif
 if tests_java and not is_sanitized
   test('docs/chain/java', python, args: chains['java'], depends: [programs, jce], env: java_env,

@@ -24,7 +24,8 @@ endif
 foreach name : ['key_files', 'sign', 'softhsm', 'wrap']
   test('interop' / name, python, args: files(name + '.py'), depends: [programs, evp, softhsm],
     env: interop_env + (name == 'sign' ? own_crypto : {}),
-    suite: ['interop', 'long', name == 'wrap' ? 'exhaustive' : 'thorough'], timeout: 300, priority: 10)
+    suite: ['interop', 'long', name in ['softhsm', 'wrap'] ? 'exhaustive' : 'thorough'],
+    timeout: 300, priority: 10)
 endforeach
 
 test('interop/cloudhsm_mgmt_util', python, args: files('cloudhsm_mgmt_util.py'), depends: [programs, evp, softhsm],

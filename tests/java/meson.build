@@ -31,7 +31,8 @@ java_env = base_env + {
 unsanitized += [['it tests what the library needs of a system, and a sanitizer needs more', ['java/jce/systems']]]
 foreach name : ['Services', 'Estates', 'Tools'] + (is_sanitized ? [] : ['Systems'])
   test('java/jce' / name.to_lower(), python, args: [files('jce.py'), name], depends: [programs, jce, java_programs],
-    env: java_env, suite: ['applications', 'long', name == 'Tools' ? [] : 'thorough'], timeout: 240, priority: 5)
+    env: java_env, suite: ['applications', 'long', {'Estates': 'exhaustive', 'Tools': []}.get(name, 'thorough')],
+    timeout: 240, priority: 5)
 endforeach
 test('java/jce/quorum', python, args: [files('jce.py'), 'Quorum'], depends: [programs, jce, java_programs],
   env: java_env, suite: ['applications', 'long'], timeout: 240)
@@ -41,5 +42,5 @@ unsanitized += [['its scripts would preload the sanitizer into every program, no
 if not is_sanitized
   test('java/jce/advice', python, args: files('advice.py'), depends: [programs, jce, java_programs, pkcs11_module],
     env: java_env + {'LOCALHSM_TEST_PKCS11': pkcs11_module.full_path()},
-    suite: ['applications', 'long', 'thorough'], timeout: 240)
+    suite: ['applications', 'long', 'exhaustive'], timeout: 240)
 endif

@@ -518,20 +518,21 @@ def exhaustive(method):
 
 
 def main():
-    """Runs the test cases. It accepts the arguments of unittest, which may follow one of these options:
+    """Runs the test cases. It accepts the arguments of unittest, which may follow these options:
 
     --except TEXT     Run the cases that `-k TEXT` doesn't select.
     --exhaustive      Run only the cases that are marked as exhaustive.
     --no-exhaustive   Run only the cases that aren't marked.
     """
     arguments, loader = list(sys.argv), unittest.TestLoader()
-    names_of = loader.getTestCaseNames
-    if arguments[1:2] == ["--except"]:
-        text = arguments[2]
-        del arguments[1:3]
-        loader.getTestCaseNames = lambda case: [name for name in names_of(case) if text not in name]
-    elif arguments[1:2] in (["--exhaustive"], ["--no-exhaustive"]):
-        wants_marked = arguments.pop(1) == "--exhaustive"
-        loader.getTestCaseNames = lambda case: [name for name in names_of(case)
-                                                if hasattr(getattr(case, name), "is_exhaustive") == wants_marked]
+    names_of, excluded, wanted_marks = loader.getTestCaseNames, [], {False, True}
+    while arguments[1:2] in (["--except"], ["--exhaustive"], ["--no-exhaustive"]):
+        option = arguments.pop(1)
+        if option == "--except":
+            excluded.append(arguments.pop(1))
+        else:
+            wanted_marks = {option == "--exhaustive"}
+    loader.getTestCaseNames = lambda case: [name for name in names_of(case)
+                                            if not any(text in name for text in excluded)
+                                            and hasattr(getattr(case, name), "is_exhaustive") in wanted_marks]
     unittest.main(argv=arguments, testLoader=loader, verbosity=2)

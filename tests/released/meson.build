@@ -1,6 +1,6 @@
 # Tests estates that earlier releases created. faketime sets the programs' clock back to the release date.
-unsanitized += [[beside_faketime, ['released/released', 'released/released/further', 'released/shared',
-  'released/shared/exhaustive']]]
+unsanitized += [[beside_faketime, ['released/released', 'released/released/further', 'released/released/exhaustive',
+  'released/shared', 'released/shared/exhaustive']]]
 if is_sanitized
   subdir_done()
 endif
@@ -14,11 +14,15 @@ if has_java
 endif
 
 # The default test run only opens the files from each release. The 'thorough' suite also loads their snapshots, makes
-# new changes, and finishes the slow migrations.
-foreach name, option : {'released/released': '-k', 'released/released/further': '--except'}
-  test(name, python, args: [files('released.py'), option, 'test_files_answer'],
+# new changes, and finishes the slow migrations of two releases. The 'exhaustive' suite finishes the others.
+foreach name, part : {
+  'released/released': {'options': ['-k', 'test_files_answer'], 'suite': []},
+  'released/released/further': {'options': ['--no-exhaustive', '--except', 'test_files_answer'], 'suite': 'thorough'},
+  'released/released/exhaustive': {'options': '--exhaustive', 'suite': 'exhaustive'},
+}
+  test(name, python, args: [files('released.py'), part['options']],
     depends: [programs, pkcs11_module, openssl_libraries, has_java ? jce : []],
-    env: released_env, suite: ['robust', option == '-k' ? [] : 'thorough'], timeout: 600, priority: 10)
+    env: released_env, suite: ['robust', part['suite']], timeout: 600, priority: 10)
 endforeach
 if not has_postgres
   subdir_done()

@@ -243,6 +243,14 @@ class KilledArchive(Archive):
         self.compare_all(lambda name: self.of_files(name, "finished"), finish=self.names)
 
 
+class OlderKilledArchive(KilledArchive):
+    """Finishing the migrations is slow, so .ci/run does it only for the latest release and for the Bash runbook."""
+
+    @lab.exhaustive
+    def test_current_runbook_finishes_the_migrations(self):
+        super().test_current_runbook_finishes_the_migrations()
+
+
 def define_tests(namespace, archives, *mixins):
     """Adds a test class to 'namespace' for each archive. The class for version-0.4.0 is named Version040Test."""
     for archive in archives:
@@ -250,7 +258,9 @@ def define_tests(namespace, archives, *mixins):
         namespace[name] = type(name, (*mixins, LabTest), {"ARCHIVE": archive, "__module__": namespace["__name__"]})
 
 
-define_tests(globals(), WITH_KILLED_RUNBOOKS, KilledArchive)
+LATEST, *OLDER, WITH_BASH_RUNBOOK = WITH_KILLED_RUNBOOKS
+define_tests(globals(), [LATEST, WITH_BASH_RUNBOOK], KilledArchive)
+define_tests(globals(), OLDER, OlderKilledArchive)
 define_tests(globals(), ["version-0.3.0", "schema-10", "lenient-0.13.2"], Archive)
 
 

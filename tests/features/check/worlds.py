@@ -307,6 +307,7 @@ def try_seeds(made, seeds):
 
 
 class Worlds(lab.LabTest):
+    @lab.exhaustive
     def test_all_operations_work_on_healthy_clusters(self):
         for name in SOUND_WORLDS:
             trial = Trial(self.lab, name, [])
@@ -446,6 +447,7 @@ class Worlds(lab.LabTest):
         self.assertEqual(counts["failed"], 0)
         self.assertGreater(min(counts["broken"], counts["made whole"]), 0)
 
+    @lab.exhaustive
     def test_oracle_detects_a_missed_problem_and_minimizes_the_case(self):
         mishaps, ignore = [("keep_briefly", 0), ("lock_admin", 0)], "admins-locked * to blind the check"
         trial = Trial(self.lab, "solo", mishaps, ignore).run()

@@ -155,6 +155,7 @@ class Case(RunbookTest):
 
 
 class HostMatrixTest(Case):
+    @lab.exhaustive
     def test_each_script_with_a_client_that_prints_its_log(self):
         self.check_hosts(["log-lines"])
 
@@ -243,6 +244,7 @@ class HostLimitationTest(Case):
         self.become(Host("broken-aws"))
         self.assertIn("Not checked: Can't tell whether the AWS CLI", self.run_runbook("--preflight", route=TO_KMS))
 
+    @lab.exhaustive
     def test_a_wrong_signature_fails_only_its_key(self):
         self.become(Host("wrong-signature"))
         output = self.run_runbook(status=1)

@@ -105,6 +105,7 @@ class CollectTest(Case):
         self.assertEqual(self.keys(), {"matched_keys": keys, "total_key_count": 4, "returned_key_count": 4,
                                        "listed_by": ["alice", "bob"]})
 
+    @lab.exhaustive
     def test_failures_do_not_overwrite_existing_files(self):
         refusal = """{ echo '{"error_code": 1, "data": "No \\"HSM\\""}'; exit 0; }"""
         for program, script, gap in (
@@ -388,6 +389,7 @@ class CollectTest(Case):
                        "alice: the login was skipped to avoid a lockout", "new")
         self.assertEqual([gap["cluster-id"] for gap in self.load("new/gaps.json")["collect-gaps"]], [other])
 
+    @lab.exhaustive
     def test_a_nightly_job_does_not_repeat_a_rejected_login(self):
         def night(script="sh '{}' --credentials nightly new"):
             result = self.estate.shell("export PATH=$PWD/bin:$PATH XDG_STATE_HOME=$PWD/state; "
@@ -567,6 +569,7 @@ class CollectTest(Case):
 
 
 class KeyStore(Case):
+    @lab.exhaustive
     def test_kmsuser_is_not_locked_out(self):
         self.estate = lab.Estate(self.lab, "store")
         self.estate.lab_command("set", "password-cost", "fast")

@@ -70,10 +70,12 @@ class CredentialsFileTest(LabTest):
     def test_collect(self):
         self.check(f"sh {COLLECT} inventory", lambda result: result.status == 0)
 
+    @lab.exhaustive
     def test_probe(self):
         command = f"bash {PROBE} --throw-away {self.estate.clusters['source']} --clean"
         self.check(command, lambda result: result.status == 0, names_line=False)
 
+    @lab.exhaustive
     def test_runbook(self):
         self.estate.lab_command("plan", "--to", "cluster", "--runbook", "move")
         self.check("localhsm run -- bash move/migrate.sh --rehearsal --preflight", lambda result: result.status == 0)

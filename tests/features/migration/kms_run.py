@@ -31,6 +31,7 @@ class KmsKeyTest(SmallEstate):
         key, = self.kms("list-keys").answer["Keys"]
         return key["KeyArn"]
 
+    @lab.exhaustive
     def test_a_new_directory_finds_a_key_by_its_tags_but_must_adopt_it(self):
         self.migrate()
         row, = self.rows().values()
@@ -53,6 +54,7 @@ class KmsKeyTest(SmallEstate):
         self.verify(self.migrate("--allow-duplicates"))
         self.assertEqual(self.describe(theirs)["KeyState"], "PendingImport")
 
+    @lab.exhaustive
     def test_deleted_material_is_restored_only_if_the_key_is_named(self):
         self.migrate(status=137, env={"KILL_PATTERN": "get-parameters-for-import", "KILL_BEFORE": "2"})
         arn = self.only_key()
@@ -63,6 +65,7 @@ class KmsKeyTest(SmallEstate):
         self.follow_advice(output)
         self.assertMigrated()
 
+    @lab.exhaustive
     def test_the_second_import_keeps_the_expiration_time(self):
         self.migrate(status=137, env={"KILL_PATTERN": "get-parameters-for-import", "KILL_BEFORE": "1"})
         arn, reference = self.only_key(), self.plan["keys"][0]["key-reference"]
@@ -83,6 +86,7 @@ class KmsKeyTest(SmallEstate):
         applied = self.kms("get-key-policy", "--key-id", self.only_key(), "--policy-name", "default").answer["Policy"]
         self.assertEqual(json.loads(applied), POLICY)
 
+    @lab.exhaustive
     def test_someone_elses_import_of_a_private_key_is_disclosed(self):
         self.estate.ask("key", "generate-asymmetric-pair", "ec", "--curve", "secp256r1", "--public-label", "public",
                         "--private-label", "signer", "--private-attributes", "sign=true", "--cluster-id", SOURCE,
@@ -101,6 +105,7 @@ class KmsKeyTest(SmallEstate):
         self.migrate("--repair", f"key:{int(row['old-reference'], 16)}", "--allow-duplicates")
         self.assertNotEqual(self.rows()[row["old-reference"]]["new-reference"], theirs)
 
+    @lab.exhaustive
     def test_an_interrupted_import_stays_revoked(self):
         for revocation in "delete-imported-key-material", "schedule-key-deletion":
             with self.subTest(revocation=revocation):
@@ -111,6 +116,7 @@ class KmsKeyTest(SmallEstate):
                 self.assertEqual(self.count_calls("create-key") + self.count_calls("import"), 0)
                 self.verify(self.follow_advice(output))
 
+    @lab.exhaustive
     def test_material_is_not_imported_under_the_policy_of_an_earlier_run(self):
         self.migrate(status=137, env={"KILL_PATTERN": "create-key", "KILL_AFTER": "1"})
         arn, options = self.only_key(), ("--key-policy", "policy.json")
@@ -144,6 +150,7 @@ class KmsKeyTest(SmallEstate):
         self.assertIn("user0.sig contains a private key", running.result().stderr)
         self.assertEqual(self.count_calls("key wrap"), 0)
 
+    @lab.exhaustive
     def test_a_copied_token_proves_nothing(self):
         self.migrate(status=137, env={"KILL_PATTERN": "create-key", "KILL_AFTER": "1"})
         ours = self.only_key()

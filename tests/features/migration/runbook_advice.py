@@ -49,6 +49,7 @@ class LabelTest(TeamCase):
         self.other = self.up()
         self.add_user(self.other, "bob")
 
+    @lab.exhaustive
     def test_another_teams_public_key_stops_the_run_before_our_users_exist(self):
         self.add_pair(self.other, "bob", "signer")
         self.plan_it(self.other, "--leave-user", "bob")
@@ -66,6 +67,7 @@ class LabelTest(TeamCase):
         self.assertEqual(sorted(re.findall(r'"(\w+)" of bob \(the source', self.failed_preflight())),
                          ["data", "signer"])
 
+    @lab.exhaustive
     def test_the_second_team_must_not_make_the_first_teams_label_ambiguous(self):
         self.add_user(self.source, "bob")
         self.add_pair(self.source, "bob", "signer")
@@ -78,6 +80,7 @@ class LabelTest(TeamCase):
         self.plan_it(self.other, *self.collect(self.source, self.other), "--leave-user", "bob")
         self.assertStops('same labels as keys to migrate.*\n +0x\\w+ "signer" of bob')
 
+    @lab.exhaustive
     def test_a_clone_may_keep_a_label_that_two_teams_have(self):
         self.add_user(self.source, "bob")
         self.add_pair(self.source, "bob", "signer")
@@ -103,17 +106,20 @@ class LabelTest(TeamCase):
         self.paste_options()
         self.migrate("--preflight")
 
+    @lab.exhaustive
     def test_teams_keep_a_label_that_a_secret_key_and_a_public_key_already_share(self):
         self.add_user(self.source, "bob", "signer")
         self.ask(self.other, "bob", *AES, "signer")
         self.share_label_on_the_source()
 
+    @lab.exhaustive
     def test_second_team_can_follow_if_the_first_teams_search_is_already_ambiguous(self):
         self.add_user(self.source, "bob")
         for cluster in (self.source, self.other) * 2:
             self.add_pair(cluster, "bob", "signer")
         self.share_label_on_the_source()
 
+    @lab.exhaustive
     def test_neither_their_secret_keys_nor_our_own_copies_conflict(self):
         self.ask(self.other, "bob", *AES, "data")
         self.plan_it(self.other, "--leave-user", "bob")
@@ -127,6 +133,7 @@ class OptionTest(TeamCase):
         self.start()
         self.add_user(self.source, "bob")
 
+    @lab.exhaustive
     def test_the_second_team_can_exclude_the_keys_that_the_first_has_migrated(self):
         self.add_pair(self.source, "bob", "theirs")
         other = self.up()
@@ -137,12 +144,14 @@ class OptionTest(TeamCase):
         self.assertIn(self.find(self.source, "bob", "theirs")[0], self.paste_options())
         self.verify(self.migrate())
 
+    @lab.exhaustive
     def test_a_team_whose_keys_are_all_shared_can_be_excluded(self):
         self.ask(self.source, "bob", *AES, "lent", "--share-crypto-users", "alice")
         self.plan_it(*KMS, *self.collect())
         self.assertIn(self.find(self.source, "bob", "lent")[0], self.paste_options())
         self.assertNotRegex(self.migrate("--preflight", status=None).stdout, "(?m)^(Stop|Warning)")
 
+    @lab.exhaustive
     def test_a_user_who_cannot_be_added_can_be_excluded(self):
         self.plan_it(self.up())
         self.assertEqual(self.paste_options(), ["--leave-user", "bob"])
@@ -153,6 +162,7 @@ class OptionTest(TeamCase):
         self.add_user(self.source, "late", "theirs")
         self.assertStops("collect a new inventory, repeat.*\n +--leave-user bob late", "--allow-new-keys")
 
+    @lab.exhaustive
     def test_our_key_that_is_shared_with_an_excluded_user_is_not_offered_for_exclusion(self):
         self.ask(self.source, "alice", *AES, "ours", "--share-crypto-users", "bob")
         self.ask(self.source, "bob", *AES, "theirs")
@@ -167,6 +177,7 @@ class OptionTest(TeamCase):
         self.verify(self.migrate())
         self.assertEqual(len(self.find(other, "bob", "ours")), 1)
 
+    @lab.exhaustive
     def test_a_user_whom_a_clone_lacks_is_replicated_unless_a_quorum_forbids_it(self):
         self.add_approvers("officer")
         clone = self.up("hsm2m.medium", "--source-backup-id", self.estate.newest_backup())
@@ -186,6 +197,7 @@ class OptionTest(TeamCase):
         self.plan_it(*self.options)
         self.assertStops("create that user on the destination.* Have 2 admins ready")
 
+    @lab.exhaustive
     def test_the_preflight_says_how_to_migrate_a_shared_key_that_has_a_namesake(self):
         self.ask(self.source, "alice", *AES, "ours", "--share-crypto-users", "bob")
         other = self.up()
@@ -193,6 +205,7 @@ class OptionTest(TeamCase):
         self.plan_it(other, *self.collect(self.source, other), "--leave-user", "bob", "guest")
         self.assertRegex(self.failed_preflight(), '"ours": .*create that user on the destination')
 
+    @lab.exhaustive
     def test_our_keys_that_the_inventory_lacks_are_not_offered_for_exclusion(self):
         self.ask(self.source, "bob", *AES, "theirs")
         self.add_user(self.source, "carol", "hers")
@@ -208,6 +221,7 @@ class SlipTest(TeamCase):
     def setUp(self):
         self.start()
 
+    @lab.exhaustive
     def test_a_mistyped_password_is_no_reason_to_disconnect_a_key_store(self):
         self.add_user(self.source, "kmsuser")
         self.add_user(self.source, "zoe")
@@ -245,6 +259,7 @@ class SlipTest(TeamCase):
         self.plan_it(*self.options, *re.search("append (--leave-setting mfa)", output)[1].split())
         self.migrate("--preflight")
 
+    @lab.exhaustive
     def test_the_terms_allow_creating_an_excluded_admin_by_hand(self):
         self.add_admin(self.source, "officer")
         other = self.up()
@@ -265,6 +280,7 @@ class InPlaceTest(TeamCase):
         self.assertNotIn("roll back", result.stdout + result.stderr)
         self.assertEqual(self.count_calls("modify-cluster --cluster-id"), 0)
 
+    @lab.exhaustive
     def test_changes_that_the_final_check_refuses_stop_the_preflight(self):
         self.ask(self.source, "alice", *AES, "retired")
         self.add_user(self.source, "idle")
@@ -308,6 +324,7 @@ class InPlaceTest(TeamCase):
         self.plan_it(*self.options, "--leave-key", "vault")
         self.migrate("--preflight", *ALL_OVERRIDES)
 
+    @lab.exhaustive
     def test_a_key_that_nobody_can_list_stops_the_preflight(self):
         self.add_user(self.source, "bob", "theirs")
         self.plan_it(*IN_PLACE, "--leave-user", "bob")
@@ -316,6 +333,7 @@ class InPlaceTest(TeamCase):
         self.plan_it(*self.options, *advice)
         self.migrate(*ALL_OVERRIDES, run_options=PUBLIC_KEYS_ONLY)
 
+    @lab.exhaustive
     def test_allow_warnings_overrides_what_the_final_check_accepts(self):
         self.plan_it(*IN_PLACE)
         self.add_admin(self.source, "late")
@@ -375,6 +393,7 @@ class InPlaceTest(TeamCase):
         self.plan_it(*IN_PLACE)
         self.assertRegex(self.migrate("--preflight").stdout, "set them again.*MFA must then register.*approvers ready")
 
+    @lab.exhaustive
     def test_an_overridden_number_of_hsms_does_not_fail_a_rerun(self):
         self.plan_it(*IN_PLACE)
         self.estate.lab_command("cloudhsmv2", "create-hsm", "--cluster-id", self.source, "--availability-zone",

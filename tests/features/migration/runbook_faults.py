@@ -66,6 +66,7 @@ class FaultTest(Estate):
                 self.assertMigrated()
                 self.assertEqual(self.count_calls("--label=key-2"), 2 if kind == "throttled" else 1)
 
+    @lab.exhaustive
     def test_transport_key_left_on_one_hsm_fails_the_run(self):
         result = self.migrate_with("key delete", "lost-write", lasts=True, status=1)
         self.assertIn("may remain on the destination", result.stdout)
@@ -97,10 +98,12 @@ class FaultTest(Estate):
         self.assertRegex(log.read_text(), r"Change (\d+).*--label=key-1.*\n\S+ Result \1: done: 0x")
         self.assertEqual(self.count_calls("--label=key-2"), 0)
 
+    @lab.exhaustive
     def test_stray_error_line_does_not_mix_up_responses(self):
         self.migrate(env={"HOOK_PATTERN": "key unwrap.*key-1", "AFTER": "echo Error: noise"})
         self.assertMigrated()
 
+    @lab.exhaustive
     def test_outage_does_not_mark_a_working_password_as_rejected(self):
         away = f"localhsm fault set --kind unreachable --cluster-id {SOURCE}"
         self.estate.write("outage.sh", f"""case $(grep -c 'user list --cluster-id {SOURCE}' "$CALLS") in
@@ -120,6 +123,7 @@ class OutputTest(Estate):
             case $* in interactive*{cluster}*) ;; *) exec cloudhsm-cli "$@" ;; esac
             cloudhsm-cli "$@" | sed -u -E -f filter.sed""")
 
+    @lab.exhaustive
     def test_a_check_value_of_zeros_is_not_used_for_verification(self):
         self.filter_output("", 's/("check-value": "0x)[0-9a-f]+/\\1000000/')
         self.migrate()

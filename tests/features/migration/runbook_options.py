@@ -183,7 +183,6 @@ class RecoveryTest(SmallEstate):
             for path in self.book.glob(name):
                 os.truncate(path, min(length, path.stat().st_size))
 
-    @lab.exhaustive
     def test_a_new_cluster_is_finished_after_crashes(self):
         self.make_plan("--to", "cluster", "--mode", "NON_FIPS", *ONE_KEY)
         self.migrate(status=137, env={"KILL_PATTERN": "initialize-cluster", "KILL_BEFORE": "1"})
@@ -212,7 +211,6 @@ class RecoveryTest(SmallEstate):
             self.assertIn("Can't add a temporary HSM", result.stderr)
             self.assertEqual(list(self.book.glob("state/*/extra-hsm")), [])
 
-    @lab.exhaustive
     def test_the_ca_and_each_record_are_flushed_before_the_call_that_depends_on_them(self):
         trace = "strace -f -qq -y -o trace -s 40 -e trace=execve,fsync"
         for options, file, call in ((["--mode", "NON_FIPS"], "admin.key", "initialize-cluster"),

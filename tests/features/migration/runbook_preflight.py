@@ -79,6 +79,7 @@ class DriftTest(SmallEstate):
                           for number in range(25)}, {2})
         self.assertRegex(output, r"(?m)^Progress: The migration of 54 keys is \d+% complete, with about \d+ \w+ rem")
 
+    @lab.exhaustive
     def test_keys_created_or_deleted_during_the_run_are_reported(self):
         self.plan_to_other("data")
         make = f"CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=user1:{PASSWORD} cloudhsm-cli {' '.join(NEW_KEY)} meanwhile"
@@ -90,6 +91,7 @@ class DriftTest(SmallEstate):
         self.assertIn("no longer exists on the destination", result.stderr)
         self.verify(self.migrate("--allow-new-keys", "--repair", "all"))
 
+    @lab.exhaustive
     def test_a_copy_that_is_changed_during_the_run_fails(self):
         self.plan_to_other("data")
         change = (f"CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=user0:{PASSWORD} cloudhsm-cli key set-attribute --filter "
@@ -98,6 +100,7 @@ class DriftTest(SmallEstate):
         self.assertIn("has changed on the destination (derive)", result.stderr)
         self.verify(result, status=1)
 
+    @lab.exhaustive
     def test_new_key_included_in_the_backup_is_not_an_error(self):
         self.make_plan("--to", "cluster", "--region", "eu-west-1")
         make = f"CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=user1:{PASSWORD} cloudhsm-cli {' '.join(NEW_KEY)} meanwhile"
@@ -116,6 +119,7 @@ class DriftTest(SmallEstate):
         self.assertEqual(self.count_calls("--username half"), 0)
         self.assertUnchanged()
 
+    @lab.exhaustive
     def test_users_that_cannot_be_created_as_planned_fail_the_run(self):
         self.on_source("admin", "user", "create", "--username", "officer", "--role", "admin", "--password", PASSWORD)
         self.plan_to_other()
@@ -191,6 +195,7 @@ class InPlaceTest(RunbookTest):
         self.assertNotIn("half", [user["username"] for user in self.estate.ask("user", "list")["users"]])
         self.assertIn("The migration lost the user half.", self.estate.lab_command("report", "--output", "text").stdout)
 
+    @lab.exhaustive
     def test_key_labeled_inconsistent_passes_but_differing_labels_fail(self):
         inventory = Inventory(random.Random(7), users=1)
         inventory.add("inconsistent")
@@ -220,6 +225,7 @@ class InPlaceTest(RunbookTest):
         self.estate.lab_command("fault", "clear")
         self.assertRegex(self.migrate("--preflight", status=1).stdout, "HSMs of the source.*\n +the quorum values")
 
+    @lab.exhaustive
     def test_password_mismatch_between_hsms_is_detected_or_noted_as_unchecked(self):
         inventory = Inventory(random.Random(7), users=2)
         inventory.add("data")
@@ -246,6 +252,7 @@ class NewClusterTest(RunbookTest):
             modified = self.estate.shell(f"{aws}\n{command}", check=False).stdout
             self.assertEqual(modified.rpartition("--groups ")[2], expected)
 
+    @lab.exhaustive
     def test_a_finished_cluster_that_is_unreachable_is_reported_as_not_checked(self):
         inventory = Inventory(random.Random(8), 1, "hsm2m.medium")
         inventory.add("data")
@@ -300,6 +307,7 @@ class NewClusterTest(RunbookTest):
 
 
 class FileTest(SmallEstate):
+    @lab.exhaustive
     def test_a_second_copy_of_the_directory_replaces_the_failed_logins_of_the_first(self):
         self.plan_to_other("data")
         self.on_other("admin", "user", "create", "--username", "user0", "--role", "crypto-user", "--password",
@@ -313,6 +321,7 @@ class FileTest(SmallEstate):
         self.estate.lab_command("verify", "--plan", "workstation/plan.json", "--inventory",
                                 "workstation/lists-rehearsal")
 
+    @lab.exhaustive
     def test_existing_files_are_not_overwritten(self):
         self.plan_to_other("guarded")
         names = ["approval/user0.sig", "approval/token.json", "state/work/notes", "lists-rehearsal/source/gaps.json"]

@@ -49,6 +49,7 @@ class Case(RunbookTest):
 
 
 class CloneTest(Case):
+    @lab.exhaustive
     def test_the_temporary_hsm_of_an_earlier_plan_is_deleted(self):
         self.make_plan("--to", "cluster", "--region", "us-west-2")
         self.kill_before("delete-hsm")
@@ -57,6 +58,7 @@ class CloneTest(Case):
         self.assertEqual(self.count_calls(f"create-hsm --cluster-id {SOURCE}"), 0)
         self.assertMigrated()
 
+    @lab.exhaustive
     def test_a_new_plan_keeps_a_temporary_hsm_that_has_replaced_a_lost_one(self):
         self.make_plan("--to", "cluster", "--region", "us-west-2")
         self.kill_before("delete-hsm")
@@ -78,6 +80,7 @@ class CloneTest(Case):
         self.run_printed_deletion(output)
         self.assertEqual([hsm["HsmId"] for hsm in self.hsms(SOURCE)], [lists.hsm(each)["HsmId"] for each in (0, 1)])
 
+    @lab.exhaustive
     def test_a_plan_for_an_existing_clone_deletes_only_an_adopted_hsm(self):
         self.make_plan("--to", "cluster")
         self.kill_before("delete-hsm")
@@ -91,6 +94,7 @@ class CloneTest(Case):
         self.migrate("--adopt", extra)
         self.assertMigrated()
 
+    @lab.exhaustive
     def test_a_plan_for_an_existing_clone_waits_for_the_temporary_hsm_of_an_earlier_plan(self):
         self.other = self.add_cluster("--clone-of", SOURCE)
         self.estate.lab_command("set", "quota-hsms", "--number", "9")
@@ -109,6 +113,7 @@ class CloneTest(Case):
         plan = self.estate.lab_command("plan", "--source-cluster-id", SOURCE, "--to", "cluster", "--runbook", copy).data
         self.assertEqual((len(self.hsms(SOURCE)), plan["destination"]["hsms"]), (3, 2))
 
+    @lab.exhaustive
     def test_a_new_plan_names_an_unfinished_cluster_without_examining_it(self):
         self.make_plan("--to", "cluster", "--region", "us-west-2")
         interrupt = {"HOOK_PATTERN": "create-cluster", "AFTER": 'kill "$RUNBOOK"'}
@@ -121,6 +126,7 @@ class CloneTest(Case):
             self.assertEqual(self.count_calls("us-west-2"), 0)
         self.assertIn(f"another destination ({first['ClusterId']})", json.dumps(self.verify(result)))
 
+    @lab.exhaustive
     def test_the_printed_commands_replace_the_addresses_of_deleted_hsms(self):
         self.estate.shell(recipes.CERTIFICATES)
         self.estate.ask("cluster", "mtls", "register-trust-anchor", "--path", "root.crt", as_user=login("admin"))
@@ -143,6 +149,7 @@ class CloneTest(Case):
         self.assertEqual(new, old)
         self.assertIn("client_key_hsm_tls_path", new)
 
+    @lab.exhaustive
     def test_the_terms_name_the_backup_and_the_subnets_of_the_existing_clone(self):
         def terms(result):
             return re.findall(r"(?m)^. ((?:HSMs|Backup)  .*)", result.stdout)
@@ -156,6 +163,7 @@ class CloneTest(Case):
         self.assertEqual(terms(result), [hsms_line])
         self.assertCountEqual(re.findall(r"ignores (\S+),", result.stdout), ["--backup-id", "--subnet-ids"])
 
+    @lab.exhaustive
     def test_a_degraded_hsm_stops_the_run_and_is_replaced_in_its_zone(self):
         self.make_plan("--to", "cluster")
         self.migrate(status=137, env={"KILL_PATTERN": "create-hsm", "KILL_AFTER": "3"})
@@ -183,6 +191,7 @@ class NewClusterTest(Case):
 
 
 class PlanHistoryTest(Case):
+    @lab.exhaustive
     def test_plan_recognizes_a_change_and_a_completion_in_the_logs(self):
         """'localhsm plan' searches the logs for phrases, so rewording them would turn off its guard."""
         self.make_plan("--to", "kms", *ONE_KEY)
@@ -206,6 +215,7 @@ class FirstAdminTest(Case):
         """Makes the directory look like that of an earlier release."""
         next(self.book.glob("state/*/activated-as")).unlink()
 
+    @lab.exhaustive
     def test_a_rerun_does_not_try_the_password_of_another_admin(self):
         self.migrate(status=130, env={"HOOK_PATTERN": "user create", "AFTER": 'kill "$RUNBOOK"'})
         self.migrate("--dry-run", credentials=self.without_admin)
@@ -236,6 +246,7 @@ class KmsTest(Case):
         self.assertEqual(self.aws("kms", "describe-key", "--key-id", arn)["KeyMetadata"]["KeyUsage"], usage)
         return arn
 
+    @lab.exhaustive
     def test_a_new_key_usage_gets_another_kms_key(self):
         self.assertNotEqual(self.migrate_for("SIGN_VERIFY"), self.migrate_for("ENCRYPT_DECRYPT"))
 
@@ -248,6 +259,7 @@ class KmsTest(Case):
         self.make_plan("--to", "kms", "--filter", "attr.label=pair", "--key-usage", "ENCRYPT_DECRYPT")
         self.follow_advice(self.migrate(status=1))
 
+    @lab.exhaustive
     def test_a_kms_key_is_a_copy_of_an_excluded_key_only_if_it_has_the_same_public_key(self):
         inventory = Inventory(random.Random(2), 1, "hsm2m.medium")
         inventory.add_pair("other", "secp256r1")
@@ -277,11 +289,13 @@ class KmsTest(Case):
         self.assertIn("terms differ", self.migrate("--approve", "0" * 32, "--adopt", theirs, status=1).stderr)
         self.assertIn(theirs, self.keys(SOURCE))
 
+    @lab.exhaustive
     def test_the_owner_and_the_admin_log_in_again_after_an_outage(self):
         self.make_plan("--to", "kms", *ONE_KEY)
         self.migrate(env={"HOOK_PATTERN": "key import pem|key wrap", "HOOK_TIMES": "4", "AFTER": BRIEF_OUTAGE})
         self.assertEqual(self.keys(SOURCE), self.before)
 
+    @lab.exhaustive
     def test_the_transport_key_is_deleted_after_an_outage_that_outlasts_the_wait_for_a_login(self):
         self.make_plan("--to", "kms", *ONE_KEY)
         self.edit_module("waiting", "HSM_ATTEMPTS = 22", "HSM_ATTEMPTS = 3")
@@ -312,10 +326,12 @@ class ApprovalTest(RunbookTest):
         self.make_estate(inventory).shell("mkdir none")
         self.make_plan("--to", "kms")
 
+    @lab.exhaustive
     def test_approvals_work_if_the_client_rejects_the_command_that_tests_a_login(self):
         self.edit_module("client", '("key", "list", "--max-items", "1")', '("key", "list", "--starting-token", "bad")')
         self.migrate("--approval-timeout", "0", run_options=("--fail-on", "never"))
 
+    @lab.exhaustive
     def test_a_printed_command_signs_only_its_request(self):
         with concurrent.futures.ThreadPoolExecutor() as pool:
             running = pool.submit(self.migrate, "--signing-keys", "none", "--approval-timeout", "120")

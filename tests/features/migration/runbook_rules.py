@@ -52,6 +52,7 @@ class CloneTest(Case):
         super().setUp()
         self.make_plan(*CLONE)
 
+    @lab.exhaustive
     def test_the_source_keeps_two_hsms_if_someone_deletes_one(self):
         for pattern, hook, deletions in ("create-hsm", "AFTER", 0), ("delete-hsm", "BEFORE", 1):
             with self.subTest(pattern=pattern):
@@ -63,6 +64,7 @@ class CloneTest(Case):
         self.migrate()
         self.assertEqual({hsm["HsmId"] for hsm in self.hsms()}, {lists.hsm(0)["HsmId"], added})
 
+    @lab.exhaustive
     def test_an_old_backup_is_not_restored(self):
         self.kill_at("create-cluster", "KILL_BEFORE")
         self.estate.lab_command("clock", "advance", "--by", "5h")
@@ -75,6 +77,7 @@ class CloneTest(Case):
         self.assertEqual(len(copies), 2)
         self.assertCountEqual(re.findall(r"(?m)^ +(backup-\w+)$", output.stdout), copies)
 
+    @lab.exhaustive
     def test_an_old_address_does_not_identify_an_hsm(self):
         self.kill_at("create-hsm")
         self.estate.lab_command("clock", "advance", "--by", "2h")
@@ -97,6 +100,7 @@ class CloneTest(Case):
         output = self.migrate(status=1, env={"HOOK_PATTERN": "copy-backup-to-region", "AFTER": delete})
         self.assertIn("The backup has failed, was deleted", output.stderr)
 
+    @lab.exhaustive
     def test_the_clone_does_not_inherit_a_transport_key(self):
         create = (f"CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=user0:{PASSWORD} cloudhsm-cli {' '.join(NEW_KEY)} "
                   f"localhsm-migrate-user0 --attributes id=0x{'ab' * 24}")
@@ -107,6 +111,7 @@ class CloneTest(Case):
         self.follow_advice(output)
         self.assertMigrated()
 
+    @lab.exhaustive
     def test_an_admin_who_was_deleted_from_the_source_must_be_deleted_from_the_clone(self):
         delete = f"{AS_ADMIN} user delete --username officer --role admin"
         output = self.migrate(status=1, env={"HOOK_PATTERN": "create-cluster", "BEFORE": delete})
@@ -114,6 +119,7 @@ class CloneTest(Case):
         self.delete_officer(self.new_cluster())
         self.verify(self.migrate())
 
+    @lab.exhaustive
     def test_a_key_that_is_deleted_from_the_source_counts_only_if_it_was_finished(self):
         delete = (f"CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=user0:{PASSWORD} cloudhsm-cli key delete --filter "
                   f"attr.label=data --cluster-id {SOURCE}")
@@ -127,17 +133,20 @@ class CloneTest(Case):
         self.verify(self.migrate("--repair", "all"))
         self.assertEqual([row["proof"] for row in self.rows().values()], ["an earlier run"])
 
+    @lab.exhaustive
     def test_a_failed_preflight_names_the_temporary_hsm(self):
         self.kill_at("create-hsm")
         extra, = {hsm["HsmId"] for hsm in self.hsms()} - {lists.hsm(number)["HsmId"] for number in range(2)}
         self.estate.ask(*NEW_KEY, "late", as_user=login("user0"))
         self.assertIn(f"temporary HSM {extra} in the source", self.migrate(status=1).stderr)
 
+    @lab.exhaustive
     def test_directories_choose_different_addresses(self):
         addresses = (re.search(r"--ip-address (\S+)", self.migrate("--dry-run").stdout)[1] for _ in range(12))
         first = next(addresses)  # A dry run saves no token, so each one acts like a new directory.
         self.assertTrue(any(address != first for address in addresses))
 
+    @lab.exhaustive
     def test_the_client_configuration_is_saved_before_it_is_changed(self):
         config = pathlib.Path(self.estate.config_path())
         original = config.read_text()
@@ -168,6 +177,7 @@ class NewClusterTest(Case):
         super().setUp()
         self.make_plan(*NEW_CLUSTER)
 
+    @lab.exhaustive
     def test_another_directorys_cluster_is_used_only_if_it_is_adopted(self):
         self.kill_at("create-cluster")
         shutil.rmtree(self.book)
@@ -218,6 +228,7 @@ class FinalCheckTest(Case):
         self.assertIn("missing some of the source's mutual TLS trust anchors", output.stdout)
         self.verify(output, status=1)
 
+    @lab.exhaustive
     def test_a_quorum_value_that_is_raised_during_the_run_fails_it(self):
         self.estate.lab_command("approve", "--register", f"admin:{PASSWORD}", "--register", f"officer:{PASSWORD}")
         self.make_plan(*CLONE)
@@ -226,6 +237,7 @@ class FinalCheckTest(Case):
         self.assertIn("The quorum value of the 'quorum' service is lower on the destination", output.stdout)
         self.verify(output, status=1)
 
+    @lab.exhaustive
     def test_the_final_inventory_must_cover_an_hsm_that_is_still_being_added(self):
         self.make_plan("--to", "kms")
         self.estate.lab_command("set", "lag", "realistic")
@@ -236,6 +248,7 @@ class FinalCheckTest(Case):
         self.estate.lab_command("clock", "advance", "--by", "1h")
         self.verify(self.migrate())
 
+    @lab.exhaustive
     def test_a_password_that_is_changed_before_the_final_check_is_tried_once(self):
         self.make_plan("--to", "kms")
         change = f"{AS_ADMIN} user change-password --username officer --role admin --password R0tated-pass"
@@ -279,6 +292,7 @@ class ErrorTest(Case):
             exit 1""")
         self.assertIn("aws reported: KeyError: cause.", self.migrate(status=1).stderr)
 
+    @lab.exhaustive
     def test_a_failed_preflight_names_the_temporary_keys(self):
         self.make_plan("--to", "kms")
         self.kill_at("key import pem")
@@ -291,6 +305,7 @@ class ErrorTest(Case):
 
 
 class EarlierReleaseTest(Case):
+    @lab.exhaustive
     def test_what_an_earlier_release_finished_stays_revoked(self):
         """tests/released has the directories that earlier releases left unfinished."""
         other = self.add_cluster()

@@ -20,7 +20,6 @@ from runbook_case import ODD_LABELS, REGION, SOURCE, Inventory, RunbookTest, Sma
 
 
 class PasswordTest(SmallEstate):
-    @lab.exhaustive
     def test_no_password_in_arguments_or_files(self):
         self.plan_to_other("guarded")
         new = "it's \"a\" $ecret\\Zq7-"
@@ -35,7 +34,6 @@ class PasswordTest(SmallEstate):
                         as_user={**login("user0"), "CLOUDHSM_PIN": f"user0:{new}"})
         self.assertRegex(self.estate.read("trace").decode(), r"write\(\d+<pipe:.*Zq7-")
 
-    @lab.exhaustive
     def test_a_wrong_password_is_tried_once_and_a_later_run_finishes(self):
         self.plan_to_other()
         for options, password, tries in ((["--single-commands", "--preflight"], "Wr0ng-pass", 1),
@@ -100,7 +98,7 @@ class PasswordTest(SmallEstate):
         self.estate.session(*["login --username user0 --role crypto-user --password Wr0ng-pass"] * 12,
                             words=["--cluster-id", SOURCE])
         self.assertRegex(self.migrate("--preflight", status=1).stdout,
-                         "The user is locked out.*'user change-password'. Stop a crypto user's applications first")
+                         "The user is locked out.*'user change-password'.* Stop a crypto user's applications first")
 
     def test_a_rehearsal_can_drop_destination_credentials_that_the_twin_rejects(self):
         self.plan_to_other("data")
@@ -126,14 +124,12 @@ class PasswordTest(SmallEstate):
         self.assertIn("officer on the destination: The login failed", result.stdout)
         self.assertIn("user officer couldn't log in", str(self.verify(result, status=1)["findings"]))
 
-    @lab.exhaustive
     def test_malformed_credentials_line_stops_the_run_and_is_not_printed(self):
         self.plan_to_other()
         result = self.migrate(status=1, credentials=self.credentials + "user9 Zq7-\n")
         self.assertIn("line 5", result.stderr)
         self.assertNotIn("Zq7-", result.stderr)
 
-    @lab.exhaustive
     def test_an_admin_checks_a_clone_for_owners_without_credentials(self):
         self.make_plan("--to", "cluster", "--region", "us-west-2", "--leave-user", "user1", "user2")
         self.migrate(credentials=f"admin admin:{PASSWORD}\ncrypto-user user0:{PASSWORD}\n")
@@ -144,7 +140,6 @@ class PasswordTest(SmallEstate):
 
 
 class LabelTest(RunbookTest):
-    @lab.exhaustive
     def test_special_characters_in_labels_are_escaped(self):
         inventory = Inventory(random.Random(3), users=1)
         for label in ODD_LABELS:
@@ -160,7 +155,6 @@ class LabelTest(RunbookTest):
 
 
 class ResumeTest(SmallEstate):
-    @lab.exhaustive
     def test_existing_keys_with_the_same_labels_are_not_modified(self):
         self.estate.make_users("user0", cluster=self.other)
         self.plan_to_other()
@@ -184,7 +178,6 @@ class ResumeTest(SmallEstate):
         self.assertMigrated(own)
         self.assertLessEqual(own.items(), self.keys(self.other).items())
 
-    @lab.exhaustive
     def test_run_recovers_from_lost_responses_and_throttling(self):
         self.plan_to_other("data")
         self.estate.lab_command("fault", "set", "--kind", "lost-answer", "--requests", "2")
@@ -261,7 +254,6 @@ class ResumeTest(SmallEstate):
         self.migrate()
         self.assertEqual(len(self.keys(SOURCE)), len(self.before) - 1)
 
-    @lab.exhaustive
     def test_keys_are_migrated_again_after_a_snapshot_is_loaded(self):
         self.plan_to_other("mac")
         self.estate.lab_command("snapshot", "save", "before")
@@ -270,7 +262,6 @@ class ResumeTest(SmallEstate):
         self.migrate()
         self.assertMigrated()
 
-    @lab.exhaustive
     def test_only_the_scripts_own_hsm_is_removed(self):
         self.make_plan("--to", "cluster", "--region", "us-west-2")
         self.estate.lab_command("set", "quota-hsms", "--number", "9")
@@ -345,7 +336,6 @@ class KeyPairTest(RunbookTest):
 
 
 class ApprovalTest(SmallEstate):
-    @lab.exhaustive
     def test_run_waits_for_approvals_and_blocks_concurrent_runs(self):
         self.plan_to_other("guarded")
         os.mkdir(self.estate.path("none"))
@@ -387,7 +377,6 @@ class ApprovalTest(SmallEstate):
 
 
 class ProtectedTest(RunbookTest):
-    @lab.exhaustive
     def test_migration_with_mfa_and_an_admin_quorum(self):
         inventory = Inventory(random.Random(4), 1, "hsm2m.medium")
         inventory.users.append({**lists.user("officer", "admin"), "quorum": inventory.users[1]["quorum"]})
@@ -460,7 +449,6 @@ class ProtectedTest(RunbookTest):
         self.assertIn("The migration was rolled back", result.stderr)
         self.assertNotIn("modify-cluster", result.stdout.partition("Migration stopped")[2])
 
-    @lab.exhaustive
     def test_rolled_back_in_place_migration_fails(self):
         inventory = Inventory(random.Random(5), users=1)
         inventory.add("data")

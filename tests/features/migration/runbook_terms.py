@@ -91,6 +91,7 @@ class ClusterTest(Case):
         self.migrate(*approval(self.migrate("--preflight", status=1)))  # The new user is also a warning.
         self.assertMigrated()
 
+    @lab.exhaustive
     def test_a_refused_run_leaves_the_client_configuration_alone(self):
         self.user(SOURCE, "create", "ops", "admin", "--password", PASSWORD)
         self.user(self.other, "create", "ops", "admin", "--password", "0ther-team")
@@ -104,6 +105,7 @@ class ClusterTest(Case):
         self.assertEqual(config.read_text(), original)
         self.assertIn("ops (admin): UNCONFIRMED", self.migrate().stdout)
 
+    @lab.exhaustive
     def test_a_ca_from_windows_is_shown_by_its_name(self):
         self.estate.shell(MAKE_CAS.replace("/CN=$name", "/CN=Société -utf8"))
         for kind in "crt", "key":
@@ -115,6 +117,7 @@ class ClusterTest(Case):
         self.assertIn("UTF-16", self.migrate("--dry-run", "--ca-cert", "ca.crt", "--ca-key", "wide.key",
                                              status=1).stderr)
 
+    @lab.exhaustive
     def test_an_admin_that_an_old_backup_restores_needs_another_approval(self):
         self.user(SOURCE, "create", "gone", "admin", "--password", PASSWORD)
         backup = "--backup-id", self.back_up()
@@ -123,6 +126,7 @@ class ClusterTest(Case):
         result = self.migrate(*backup, *approval(self.migrate("--preflight", *backup)), status=1)
         self.assertRegex(result.stdout, r"(?s)\+ Other user +gone \(admin\): AN ADMIN.*Migration stopped")
 
+    @lab.exhaustive
     def test_the_ca_is_inherited_and_read_back_and_its_private_key_stays_in_its_file(self):
         self.estate.shell(MAKE_CAS.replace("/CN=$name", "/CN=test") + "; cat ca.key ca.crt >both.pem")
         self.make_plan("--to", "cluster", "--unrelated", *ONE_KEY)
@@ -144,6 +148,7 @@ class ClusterTest(Case):
         self.migrate("--preflight", adds_ca=False)
         self.assertIn("a different CA signed", self.migrate("--preflight", "--ca-cert", "other.crt", status=1).stdout)
 
+    @lab.exhaustive
     def test_a_key_is_not_shared_with_another_user_of_the_same_name(self):
         self.user(self.other, "create", "user1", "crypto-user", "--password", "0ther-team")
         self.plan_to_other(*SHARED_KEY)
@@ -166,6 +171,7 @@ class ClusterTest(Case):
         self.assertEqual(self.count_calls("--verbose --filter attr.label=same"), 0)
         self.assertMigrated()
 
+    @lab.exhaustive
     def test_a_failed_rerun_keeps_the_evidence_and_suggests_the_same_plan(self):
         self.plan_to_other("--leave-key", "same", "shared", "--leave-user", "user1")
         finished = self.migrate()
@@ -186,6 +192,7 @@ class ClusterTest(Case):
             self.assertEqual([item.get("waiver") for item in plan[part] if item.get("label") != "late"],
                              [item.get("waiver") for item in self.plan[part]])
 
+    @lab.exhaustive
     def test_a_replica_may_differ_in_never_extractable(self):
         self.make_plan("--to", "cluster", *SHARED_KEY)
         self.estate.write("shims/cloudhsm-cli", f"""#!/bin/sh
@@ -214,6 +221,7 @@ class KmsTest(Case):
         return json.loads(self.aws("kms", "get-key-policy", "--key-id", self.only_key(), "--policy-name",
                                    "default")["Policy"])
 
+    @lab.exhaustive
     def test_the_key_policy_is_shown_and_inherited(self):
         self.assertRegex(self.kill_at("create-key", "--key-policy", "policy.json").stdout,
                          'Key policy +{"Sid": "Approved", .*111122223333')
@@ -223,6 +231,7 @@ class KmsTest(Case):
         self.migrate()
         self.assertEqual(self.applied_policy(), json.loads(policy()))
 
+    @lab.exhaustive
     def test_a_first_run_that_stops_early_keeps_its_options(self):
         self.estate.write("policy.json", policy().encode("utf-16"))
         self.estate.write("wide.json", policy("444455556666"))
@@ -240,6 +249,7 @@ class KmsTest(Case):
             result = self.migrate("--preflight", "--key-policy", "policy.json", status=1)
             self.assertIn(message, result.stdout + result.stderr)
 
+    @lab.exhaustive
     def test_principals_may_be_reordered_and_rewritten(self):
         self.estate.write("policy.json", policy("222222222222", "333333333333", "444444444444"))
         self.estate.write("rewrite.jq", """.Policy |= (fromjson | .Statement[0].Principal.AWS |=
@@ -249,12 +259,14 @@ class KmsTest(Case):
         self.migrate("--key-policy", "policy.json")
         self.assertEqual((self.state(), self.estate.read("reads")), ("Enabled", b"\n\n"))
 
+    @lab.exhaustive
     def test_an_unrecorded_key_that_is_not_visible_yet_is_not_created_again(self):
         self.migrate(status=137, env={"KILL_PATTERN": "create-key", "KILL_AFTER": "1"})
         self.deny("describe-key", "NotFoundException", "mkdir seen 2>/dev/null")
         self.migrate()
         self.assertEqual(self.state(), "Enabled")
 
+    @lab.exhaustive
     def test_a_directory_without_terms_must_keep_its_key_policy(self):
         self.kill_at("get-parameters-for-import", "--key-policy", "policy.json")
         next(self.book.glob("state/terms-*")).unlink()
@@ -286,6 +298,7 @@ class KmsTest(Case):
         self.assertIn("3 similar keys have failed", self.migrate(status=1).stderr)
         self.assertEqual(len(self.aws("kms", "list-keys")["Keys"]), 4)  # Three AES keys, and the generic secret.
 
+    @lab.exhaustive
     def test_a_new_key_that_is_not_visible_is_not_called_deleted(self):
         self.deny("describe-key", "NotFoundException", "[ -e hidden ]")
         self.estate.write("hidden", "")
@@ -383,6 +396,7 @@ class ResumedRunTest(Case):
 
 
 class GuideTest(lab.LabTest):
+    @lab.exhaustive
     def test_the_steps_work_for_one_key_and_then_for_all(self):
         guide = (ROOT / "docs" / "migrating.md").read_text().partition("## Step 5")[0]
         guide = guide.replace("/usr/share/localhsm/collect", str(ROOT / "scripts" / "collect"))

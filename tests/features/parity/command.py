@@ -50,6 +50,7 @@ class ParityTest(LabTest):
         self.assertEqual((estate.stored(), estate.log()), before)
         self.assertEqual(os.listdir(estate.path("tmp")), [])
 
+    @lab.exhaustive
     def test_local_cluster_matches_the_recorded_type_and_size(self):
         made = probing.record(self.estate, 1, up="--hsm-type hsm1.medium --mode FIPS --hsms 3",
                               env={"LOCALHSM_ERROR_DETAIL": "1"})
@@ -101,6 +102,7 @@ class ParityTest(LabTest):
         self.assertLessEqual({"HSM2M_MODEL", "SESSION_PROMPTS"},
                              set(guesses(parity(self.estate, self.recording).data, "open")))
 
+    @lab.exhaustive
     def test_admin_mfa_quorum_and_lock_state_are_not_compared(self):
         def differences(change):
             recording = Recording(self.text)
@@ -176,6 +178,7 @@ class ParityTest(LabTest):
                         env={"PATH": f"{self.estate.path('bin')}:{self.estate.environment()['PATH']}"})
         self.assertRegex(result.data, "Its last message was: .*/dev/null/estate")
 
+    @lab.exhaustive
     def test_recorded_text_is_escaped_and_truncated(self):
         odd = "\x1b[2J\x9b\u202e`|\n# $(touch ran)"
         recording = self.recording

@@ -114,7 +114,6 @@ class LevelTwoTest(LabTest):
         # No replacement message is suggested, because the step for an unknown user still has localhsm's wording.
         self.assertNotIn("line", refuted["CREDENTIALS"])
 
-    @lab.exhaustive
     def test_differences_injected_by_a_cli_wrapper_are_reported_exactly(self):
         estate = self.lab.estate("none")
         recording = Recording(probing.record(estate, 2, wrapper=WRAPPER).stdout)

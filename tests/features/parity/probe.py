@@ -165,6 +165,7 @@ class Guards(Case):
         self.assertGuarded("(?s)has crypto users.*key delete.*\n  cloudhsm-cli user delete --username lhprobe_old "
                            "--role crypto-user\n$", "--clean")
 
+    @lab.exhaustive
     def test_hsm_model_alone_does_not_skip_the_trust_anchor_check(self):
         self.begin()
         wrapper = """case $2 in
@@ -254,6 +255,7 @@ class Recording(Case):
         self.assertEqual(self.steps["hsm-info"]["err"],
                          line % ("<address>", "<hsm-id>", "<address>", "<address>", "<cluster-id>", "<user>", "<user>"))
 
+    @lab.exhaustive
     def test_accounts_interfaces_hosts_and_users_are_masked_in_any_case(self):
         self.begin("create mallory crypto-user")
         masks = {"123456789012": "<account-id>", "1234-5678-9012": "<account-id>", "ENI-0A1B2C3D": "<interface-id>",
@@ -280,6 +282,7 @@ class Recording(Case):
         self.probe(before=("env", "HOSTNAME=vm", "USER=jd"))
         self.assertEqual(self.steps["hsm-info"]["err"], f'{kept} {{"path": "/srv/<user>/<host>"}} ec2-<address>\n')
 
+    @lab.exhaustive
     def test_masking_does_not_reveal_a_password_that_is_a_common_word(self):
         self.begin("admin user change-password --username morgana --role admin --password cloudhsm; "
                    "echo 'admin morgana:cloudhsm' >people")
@@ -289,6 +292,7 @@ class Recording(Case):
         self.assertEqual(self.steps["user-owner"]["err"], "<user>:<password>\n")
         self.assertIn("cloudhsm-cli", self.steps["usage-error"]["err"])
 
+    @lab.exhaustive
     def test_level_2_in_strict_mode(self):
         self.begin("localhsm set strict on")
         self.assertKeepsSecrets(*self.level_2, "--wait")
@@ -302,6 +306,7 @@ class Recording(Case):
         self.assertEqual([name for name in QUORUM_STEPS if json.loads(self.steps[name]["out"])["error_code"]],
                          ["approval-used", "unshare-quorum", "approval-expired"])
 
+    @lab.exhaustive
     def test_one_hsm_without_fips(self):
         self.begin("configure-cli --disable-key-availability-check; create lhprobe_old crypto-user", "empty_single")
         count = len(self.journal())
@@ -366,12 +371,14 @@ class CleanUp(Case):
                 self.assertEqual([(each["end"], each["left"]) for each in self.records], [(True, [])])
                 self.assertNothingLeft()
 
+    @lab.exhaustive
     def test_probe_cleans_up_after_sigterm(self):
         self.begin()
         status, lines = self.signal_after("kek", subprocess.Popen.terminate)
         self.assertEqual((status, json.loads(lines[0])["left"]), (1, []))
         self.assertNothingLeft()
 
+    @lab.exhaustive
     def test_deletions_that_miss_an_hsm(self):
         self.begin(LEAVE_KEY)
         self.wrap('if [ "$2" = delete ] && mkdir "$NOTES/$1" 2>/dev/null; then fault lost-write; cloudhsm-cli "$@"; '
@@ -383,6 +390,7 @@ class CleanUp(Case):
         self.assertTrue(os.path.isdir(self.estate.path("key")) and os.path.isdir(self.estate.path("user")))
         self.assertNothingLeft()
 
+    @lab.exhaustive
     def test_owner_of_an_undeleted_key_is_not_deleted(self):
         self.begin(LEAVE_KEY)
         self.wrap("""[ "$1 $2" != 'key delete' ] || { echo '{"error_code": 0, "data": {}}'; exit; }
@@ -391,6 +399,7 @@ class CleanUp(Case):
         self.assertRegex(",".join(self.records[-1]["left"]), r"^user lhprobe_old,key 0x\w+$")
         self.assertFalse(os.path.exists(self.estate.path("deleted")))
 
+    @lab.exhaustive
     def test_ownerless_key_is_deleted_only_with_the_probe_prefix(self):
         self.begin(LEAVE_KEY)
         self.estate.ask("key", "generate-symmetric", "aes", "--label", "theirs", "--key-length-bytes", "16",
@@ -401,6 +410,7 @@ class CleanUp(Case):
         self.probe(*self.level_2, "--clean", status=1)
         self.assertEqual([each["attributes"]["label"] for each in self.lists()[1]["matched_keys"]], ["theirs"])
 
+    @lab.exhaustive
     def test_cleanup_stops_at_the_first_timeout(self):
         self.begin(LEAVE_KEY)
         self.wrap('[ "$2" != change-password ] && [ ! -e "$NOTES/hung" ] || { echo >>"$NOTES/hung"; exit 124; }')
@@ -408,11 +418,13 @@ class CleanUp(Case):
                          f"(?s)cleaning up.*user lhprobe_old.*probe {' '.join(self.level_2)} --clean\n")
         self.assertEqual(self.estate.read("hung"), b"\n")
 
+    @lab.exhaustive
     def test_cleanup_fails_if_an_hsm_is_unreachable(self):
         self.begin("create lhprobe_old admin; configure-cli --disable-key-availability-check")
         self.wrap("""[ "$2" != hsm-info ] || { cloudhsm-cli "$@" | jq '.data.hsms |= .[:1]'; exit; }""")
         self.assertIn("is not responding", self.probe(*self.level_2, "--clean", status=1).stderr)
 
+    @lab.exhaustive
     def test_password_rejected_during_cleanup_is_not_retried(self):
         self.begin(LEAVE_KEY)
         self.wrap('case $CLOUDHSM_PIN$1 in morgana:*user) echo >>"$NOTES/logins"; CLOUDHSM_PIN=morgana:incorrect; esac')

@@ -85,6 +85,7 @@ class VerdictTest(lab.LabTest):
         self.assertEqual([use.label for uses in view.keys.values() for use in uses if use.reference in stuck],
                          ["root"])
 
+    @lab.exhaustive
     def test_quorum_and_mutual_tls_results_match_the_oracle(self):
         stories = {
             "cluster": [(("run",), True), (("register_anchor",), False),
@@ -98,11 +99,13 @@ class VerdictTest(lab.LabTest):
             world.take_step("plan", "estate")
             self.assertVerdicts(world, *steps)
 
+    @lab.exhaustive
     def test_a_new_plan_accepts_a_stricter_key_on_a_clone(self):
         steps = ("harden_key", "destination", "orders"), ("plan", "estate"), ("run",)
         verdict, = self.play(worlds.Story("clone", "plain", steps))[0]
         self.assertEqual((verdict.run, verdict.complete, verdict.harm), (0, True, []), verdict.output)
 
+    @lab.exhaustive
     def test_a_key_may_lose_either_wrap_or_decrypt_as_check_advises(self):
         def turn_off(label, name):
             self.assertTrue(world.cli("destination", "alice",
@@ -131,6 +134,7 @@ class VerdictTest(lab.LabTest):
             self.assertEqual((bool(verdict.harm), verdict.complete, faults_of(verdict)),
                              (is_harmful, not is_harmful, []), f"{step}: {verdict.harm}\n{verdict.output}")
 
+    @lab.exhaustive
     def test_an_rsa_key_pair_may_lose_one_purpose(self):
         for first, second in ("wrap", "decrypt"), ("decrypt", "modifiable"):
             world = self.make_world(worlds.Story("clone", "plain", ()))
@@ -138,6 +142,7 @@ class VerdictTest(lab.LabTest):
             self.assertVerdicts(world, (("restrict_pair", "destination", first), False),
                                 (("restrict_pair", "destination", second), True))
 
+    @lab.exhaustive
     def test_an_import_into_kms_does_not_depend_on_the_public_key_object(self):
         for command in "set-attribute --name wrap --value false", "delete":
             world = self.make_world(worlds.Story("kms", "plain", ()))
@@ -145,6 +150,7 @@ class VerdictTest(lab.LabTest):
             self.assertTrue(world.on_key("source", "envelope", command, "public"))
             self.assertVerdicts(world, (("run",), False), (("run",), False))
 
+    @lab.exhaustive
     def test_a_new_clone_must_not_keep_an_admin_who_was_deleted_from_the_source(self):
         world = self.make_world(worlds.Story("new-clone", "plain", ()))
         world.take_step("plan", "estate")
@@ -152,12 +158,14 @@ class VerdictTest(lab.LabTest):
                             (("delete_user", "source", "officer"), True), (("plan", "estate"), True), (("run",), True),
                             (("delete_user", "destination", "officer"), False))
 
+    @lab.exhaustive
     def test_an_excluded_key_that_changed_before_the_backup_is_found_on_the_clone(self):
         verdicts, _ = self.play(worlds.Story("new-clone", "plain", (
             ("plan", "estate", "--filter", "attr.key-type=aes"), ("restrict_pair", "source", "decrypt", "modifiable"),
             ("run",))))
         self.assertEqual([(verdict.complete, faults_of(verdict)) for verdict in verdicts], [(True, [])])
 
+    @lab.exhaustive
     def test_verify_may_fail_only_while_the_destination_rejects_a_login(self):
         world = self.make_world(worlds.Story("clone", "plain", ()))
         for step in (("delete_user", "source", "officer"), ("plan", "estate"), ("change_password", "officer"),
@@ -166,6 +174,7 @@ class VerdictTest(lab.LabTest):
         self.assertEqual([(each.complete, each.harm, each.is_fair) for each in world.verdicts],
                          [(False, [], False), (True, [], True)], [each.output for each in world.verdicts])
 
+    @lab.exhaustive
     def test_a_run_may_stop_if_the_source_rejects_a_login(self):
         steps = ("lock_user", "destination", "alice"), ("plan", "lists"), ("run",)
         world = self.make_world(worlds.Story("in-place", "plain", steps))
@@ -175,11 +184,13 @@ class VerdictTest(lab.LabTest):
         self.assertEqual((verdict.step, world.excuses, faults_of(verdict)), ("stop", set(), []), verdict.output)
         self.assertEqual(world.rejected_logins(), {world.source: {"alice"}})
 
+    @lab.exhaustive
     def test_a_passed_preflight_and_the_printed_steps_lead_to_status_0(self):
         steps = ("enable_mfa", "source"), ("raise_quorum", "source"), ("plan", "estate"), ("finish",)
         verdict, = self.play(worlds.Story("cluster", "guarded", steps))[0]
         self.assertEqual((verdict.run, verdict.complete, verdict.harm), (0, True, []), verdict.output)
 
+    @lab.exhaustive
     def test_the_destination_needs_the_mfa_that_the_plan_recorded(self):
         world = self.make_world(worlds.Story("cluster", "plain", ()))
         for step in ("enable_mfa", "source"), ("plan", "lists"), ("disable_mfa",):
@@ -195,6 +206,7 @@ class VerdictTest(lab.LabTest):
         if counts["worlds"] >= 10:
             self.assertTrue(counts["broken"] and counts["sound"] and counts["runs"], counts)
 
+    @lab.exhaustive
     def test_the_advice_finishes_migrations_in_three_random_scenarios(self):
         self.assertGreaterEqual(self.check_scenarios(teams.tell, 3)["runs"], 3)
 
