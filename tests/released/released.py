@@ -38,6 +38,7 @@ PKCS11, ENGINE, PROVIDER, JAR = (os.environ.get(f"LOCALHSM_TEST_{name}")
 LIBRARY_BY_WORD = {"$MODULE": PKCS11, "templates.py": PKCS11, "-engine": ENGINE, "-provider": PROVIDER, "$JAR": JAR}
 # The number of recorded commands in each archive. From version 0.9.0 on, the estates are the scenarios of record.py.
 WITH_KILLED_RUNBOOKS = {
+    "version-0.16.1": 28,
     "version-0.16.0": 28,
     "version-0.15.0": 28,
     "version-0.14.0": 28,
