@@ -103,7 +103,7 @@ test('runbooks/key-ceremony', bash, args: tests / 'runbooks' / 'key-ceremony.sh'
 foreach name : ['quorum', 'mfa']
   foreach hsms : ['1', '3']
     test('runbooks' / name / hsms, bash, args: [tests / 'runbooks' / name + '.sh', hsms],
-      depends: tested, env: test_env, suite: ['runbooks', 'long', hsms == '1' ? 'exhaustive' : 'thorough'], timeout: 120)
+      depends: tested, env: test_env, suite: ['runbooks', 'long', 'exhaustive'], timeout: 120)
   endforeach
 endforeach
 
@@ -111,7 +111,7 @@ foreach name : ['hints', 'job_control', 'next_steps', 'pasting', 'progress', 'qu
   'terminal_test']
   test('terminal' / name, python, args: files('terminal' / name + '.py'), depends: [tested, dumps],
     env: test_env + table_env,
-    suite: ['terminal', {'hints': 'exhaustive', 'next_steps': 'thorough', 'progress': 'thorough'}.get(name, [])],
+    suite: ['terminal', {'hints': 'exhaustive', 'next_steps': 'thorough', 'progress': 'exhaustive'}.get(name, [])],
     timeout: name == 'hints' ? 400 : 180, priority: name in ['hints', 'progress'] ? 5 : 0)
 endforeach
 test('terminal/completion', bash, args: tests / 'terminal' / 'completion.sh',

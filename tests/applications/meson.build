@@ -42,7 +42,7 @@ foreach name : hosts
 endforeach
 foreach name : is_sanitized ? [] : hosts
   test('applications' / name, bash, args: files(name + '.sh'), depends: [programs, pkcs11_module],
-    env: applications_env, suite: ['applications', name == 'java' ? 'thorough' : []], timeout: 120)
+    env: applications_env, suite: ['applications', name == 'java' ? 'exhaustive' : []], timeout: 120)
 endforeach
 
 # The following tests also use the OpenSSL engine and provider.

@@ -24,7 +24,7 @@ feature_tests = {
   'compare/fixes': ['long'],
   'compare/material': ['thorough'],
   'compare/quoting': ['long'],
-  'compare/walk': ['long'],
+  'compare/walk': ['long', 'exhaustive'],
   'config/doctor': ['thorough'],
   'config/join': [],
   'config/options': [],
@@ -42,7 +42,7 @@ feature_tests = {
   'key/filters': [],
   'key/longest_names': ['long'],
   'key/paging': [],
-  'key/random_walk': ['long'],
+  'key/random_walk': ['long', 'exhaustive'],
   'key/reservations': [],
   'key/single_match': [],
   'migration/awkward_hosts': ['long'],
@@ -119,8 +119,9 @@ unsanitized += [[beside_faketime, ['features/cluster/dates']], [foreign_host, ['
 feature_tests += is_sanitized ? {} : {'cluster/dates': [], 'strict/leniencies': ['thorough']}
 unsanitized += [[foreign_host, ['features/apply/known_keys', 'features/apply/walk']]]
 feature_tests += is_sanitized ? {} : {'apply/known_keys': [], 'apply/walk': ['thorough']}
-unsanitized += [[foreign_host, ['features/drill/applications', 'features/drill/privacy', 'features/drill/samples',
-  'features/drill/service', 'features/drill/supervision']]]
+unsanitized += [[foreign_host, ['features/drill/applications', 'features/drill/privacy',
+  'features/drill/privacy/exhaustive', 'features/drill/samples', 'features/drill/samples/exhaustive',
+  'features/drill/service', 'features/drill/supervision', 'features/drill/supervision/exhaustive']]]
 feature_tests += is_sanitized ? {} : {'drill/applications': [], 'drill/privacy': ['thorough'],
   'drill/samples': ['thorough'], 'drill/service': [], 'drill/supervision': ['thorough']}
 unsanitized += [['its trials would take too long', ['features/drill/mutation', 'features/drill/mutation/exhaustive',
@@ -130,9 +131,15 @@ feature_tests += is_sanitized ? {} : {'drill/mutation': ['long'], 'migration/run
 # In these files, the cases that are marked with @lab.exhaustive form a second test, in the 'exhaustive' suite.
 partly_exhaustive = [
   'check/worlds',
+  'compare/fixes',
+  'config/doctor',
   'drill/isolation',
   'drill/mutation',
+  'drill/privacy',
+  'drill/samples',
+  'drill/supervision',
   'drill/verdicts',
+  'key/capacity',
   'migration/awkward_hosts',
   'migration/collect',
   'migration/credentials_files',
@@ -149,7 +156,9 @@ partly_exhaustive = [
   'migration/runbook_terms',
   'parity/command',
   'parity/probe',
+  'plan/command',
   'plan/truth',
+  'quorum/bad_approvals',
   'rehearsal/guesses',
   'verify/verdicts',
 ]

@@ -24,7 +24,7 @@ endif
 foreach name : ['key_files', 'sign', 'softhsm', 'wrap']
   test('interop' / name, python, args: files(name + '.py'), depends: [programs, evp, softhsm],
     env: interop_env + (name == 'sign' ? own_crypto : {}),
-    suite: ['interop', 'long', name in ['softhsm', 'wrap'] ? 'exhaustive' : 'thorough'],
+    suite: ['interop', 'long', name == 'sign' ? 'thorough' : 'exhaustive'],
     timeout: 300, priority: 10)
 endforeach
 

@@ -22,8 +22,10 @@ if not is_sanitized
   test('robust/statements', python, args: files('statements.py'), depends: [tested, traced_module, tracer],
     env: test_env + tracer_env,
     suite: 'robust', timeout: 120)
-  foreach name : ['broken_writes', 'interrupted_commands', 'key_store_writes', 'set_access', 'short_of_memory']
+  foreach name : ['broken_writes', 'key_store_writes', 'set_access', 'short_of_memory']
     test('robust' / name, python, args: [files(name + '.py'), breaker], priority: 10, kwargs: thoroughly)
   endforeach
+  test('robust/interrupted_commands', python, args: [files('interrupted_commands.py'), breaker], priority: 10,
+    kwargs: robust + {'suite': ['robust', 'exhaustive']})
 endif
 test('robust/snapshots', python, args: [files('snapshots.py'), breaker], kwargs: thoroughly)

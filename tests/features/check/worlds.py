@@ -441,11 +441,18 @@ class Worlds(lab.LabTest):
         finding, = (each for each in commands_of(trial.check()) if "user delete" in repair_of(each))
         self.assertTrue(follow(trial.estate, trial.known, finding))
 
-    def test_check_agrees_with_the_oracle_on_generated_clusters(self):
-        rounds = int(os.environ.get("LOCALHSM_TEST_ROUNDS", "0"))
-        counts = try_seeds(self.lab, range(lab.SEED, lab.SEED + rounds) if rounds else SEEDS)
+    def assert_agreement(self, seeds):
+        counts = try_seeds(self.lab, seeds)
         self.assertEqual(counts["failed"], 0)
         self.assertGreater(min(counts["broken"], counts["made whole"]), 0)
+
+    def test_check_agrees_with_the_oracle_on_generated_clusters(self):
+        rounds = int(os.environ.get("LOCALHSM_TEST_ROUNDS", "0"))
+        self.assert_agreement(range(lab.SEED, lab.SEED + rounds) if rounds else SEEDS[:5])
+
+    @lab.exhaustive
+    def test_check_agrees_with_the_oracle_on_the_remaining_seeds(self):
+        self.assert_agreement(SEEDS[5:])
 
     @lab.exhaustive
     def test_oracle_detects_a_missed_problem_and_minimizes_the_case(self):

@@ -166,6 +166,7 @@ class FixingTest(LabTest):
         found = self.estate.lab_verdict("compare", self.source, self.destination, *options).data["differences"]
         return [each["command"] for each in found if "command" in each]
 
+    @lab.exhaustive
     def test_key_whose_deletion_an_hsm_missed_is_not_restored(self):
         self.estate.lab_command("cloudhsmv2", "create-hsm", "--cluster-id", self.source, "--availability-zone",
                                 "us-east-1a")
@@ -176,6 +177,7 @@ class FixingTest(LabTest):
         self.assertNotIn("command", difference)
         self.assertIn(f"finish the deletion, run 'localhsm check --cluster-id {self.source}'", difference["reason"])
 
+    @lab.exhaustive
     def test_approvers_are_removed_only_while_a_remaining_key_has_enough(self):
         self.must(self.destination, "admin", self.make("max"), self.make("ned"),
                   self.change("alice").replace(OTHER_PASSWORD, PASSWORD))
@@ -187,6 +189,7 @@ class FixingTest(LabTest):
         self.assertRegex(deregistration, "alice .*--deregister-quorum")
         self.assertEqual(sum(line.startswith("user delete") for line in self.commands("--delete")), 2)
 
+    @lab.exhaustive
     def test_admin_is_deleted_only_if_the_quorum_can_still_be_met(self):
         self.must(self.source, "admin", "user delete --username officer2 --role admin")
         set_value = "quorum token-sign set-quorum-value --service cluster --value 2"
@@ -196,6 +199,7 @@ class FixingTest(LabTest):
         self.must(self.source, "admin", set_value)
         self.assertEqual(self.commands(), [])
 
+    @lab.exhaustive
     def test_locked_kmsuser_of_a_key_store_is_left_to_check(self):
         self.must(self.source, "admin", self.make("kmsuser"))
         self.fix()
@@ -208,6 +212,7 @@ class FixingTest(LabTest):
         self.follow_check("locked-user")
         self.assertEqual([each["kind"] for each in self.compare()["differences"]], ["password"])
 
+    @lab.exhaustive
     def test_keys_of_a_key_store_are_replicated_but_not_changed(self):
         self.must(self.source, "admin", self.make("kmsuser"))
         self.must(self.source, "kmsuser", *(f"{GENERATE} {label}" for label in ("set", "given", "taken", "replaced")))
@@ -228,6 +233,7 @@ class FixingTest(LabTest):
         self.assertCountEqual([each["label"] for each in found if "has a KMS key store" in each.get("reason", "")],
                               ["set", "given", "taken", "replaced", "extra"])
 
+    @lab.exhaustive
     def test_one_comparison_gives_every_command_of_a_repair(self):
         """Users and a key must be deleted and replicated, and other keys depend on one of those users."""
         self.register_as(self.source, "leo", "crypto-user", "alice")
@@ -249,6 +255,7 @@ class FixingTest(LabTest):
             self.run_commands(actor, commands)
         self.assertEqual(self.compare()["differences"], [])
 
+    @lab.exhaustive
     def test_user_is_not_deleted_while_it_cannot_be_replicated_again(self):
         self.register_as(self.source, "leo", "crypto-user", "alice")
         with self.lost(self.source):
@@ -256,6 +263,7 @@ class FixingTest(LabTest):
         self.assertNotIn("command", difference)
         self.assertIn("every HSM is working", difference["reason"])
 
+    @lab.exhaustive
     def test_password_difference_of_a_key_owner_has_no_command(self):
         """For a user who owns keys, commands can fix the registered signing key, but not the password."""
         self.register_as(self.destination, "alice", "crypto-user", "officer1")
@@ -266,6 +274,7 @@ class FixingTest(LabTest):
         left = self.fix()["differences"]
         self.assertEqual([("password", "alice")], [(each["kind"], each["name"]) for each in left])
 
+    @lab.exhaustive
     def test_user_whom_a_quorum_keeps_from_being_replicated_gets_a_check_of_the_password(self):
         self.must(self.source, "admin", self.make("erin"), self.make("fay"))
         self.must(self.destination, "admin", self.make("fay"))
@@ -277,6 +286,7 @@ class FixingTest(LabTest):
         self.assertIn("log in to both clusters with the same password", different["reason"])
         self.assertNotIn("user replicate", json.dumps([missing, different]))
 
+    @lab.exhaustive
     def test_user_who_owns_keys_can_be_deleted_after_the_keys(self):
         self.must(self.source, "admin", self.drop("gus"), self.make("gus", "admin"), self.drop("hal"))
         for name in "gus", "hal":
@@ -309,6 +319,7 @@ class FixingTest(LabTest):
         self.must(self.source, "alice", f"{GENERATE} one", f"{GENERATE} two")
         self.assertEqual(count_warnings(), 1)
 
+    @lab.exhaustive
     def test_advice_removes_a_signing_key_or_an_mfa_key(self):
         for kind in "quorum", "mfa":
             with Registering(self.estate, self.source) as users:
@@ -340,6 +351,7 @@ class ClientEntryTest(LabTest):
 
 
 class MaskedInventoryTest(LabTest):
+    @lab.exhaustive
     def test_real_label_is_corrected_only_from_an_unmasked_inventory(self):
         estate = self.lab.estate("hsm2m")
         estate.ask(*f"{GENERATE} orders".split(), as_user=lab.ALICE)
@@ -383,6 +395,7 @@ class ReplacedCredentialsTest(LabTest):
     def on_source(self, line):
         self.estate.ask(*line.split(), "--cluster-id", self.source, as_user=lab.ADMIN)
 
+    @lab.exhaustive
     def test_detects_a_replaced_trust_anchor_with_the_same_reference(self):
         self.clone("mtls")
         self.estate.shell("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout new.key "
@@ -438,6 +451,7 @@ class ApprovalTest(LabTest):
             session.must(f"{commands[0]} --password {PASSWORD} --approval token")
         self.assertNotIn("lock status", report()[0])
 
+    @lab.exhaustive
     def test_deleting_a_key_with_a_quorum_needs_no_approval(self):
         estate = self.lab.estate("quorum")
         estate.up("destination", "--source-backup-id", estate.newest_backup())
@@ -451,6 +465,7 @@ class ApprovalTest(LabTest):
 
 
 class QuorumOrderTest(LabTest):
+    @lab.exhaustive
     def test_command_order_keeps_user_value_at_or_below_quorum_value(self):
         estate = self.lab.estate("quorum")
         estate.up("destination", "--source-backup-id", estate.newest_backup())

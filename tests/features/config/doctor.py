@@ -153,6 +153,7 @@ class DoctorTest(LabTest):
         self.type(command)
         self.assertNotIn(finding, self.doctor())
 
+    @lab.exhaustive
     def test_each_problem_is_diagnosed_and_its_repair_works(self):
         for name, (recipe, damage, check, cause, client) in BROKEN.items():
             with self.subTest(name):
@@ -188,6 +189,7 @@ class DoctorTest(LabTest):
         self.assertEqual(self.findings(), [])
         self.type("key_mgmt_util singlecmd getHSMInfo")
 
+    @lab.exhaustive
     def test_unusable_credentials_are_diagnosed(self):
         self.start()
         self.type("lock crypto-user bob")
@@ -219,6 +221,7 @@ class DoctorTest(LabTest):
         self.type(f"localhsm up; export CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN='alice:{PASSWORD}'")
         self.assertEqual(self.findings(), [])
 
+    @lab.exhaustive
     def test_password_change_missed_by_one_hsm_is_diagnosed(self):
         self.start()
         self.type('localhsm fault set --kind unreachable --hsm-id "$HSM2";'
@@ -240,6 +243,7 @@ class DoctorTest(LabTest):
         command, = {each["command"] for each in checks if "key delete" in each.get("command", "")}
         self.assertEqual(command.count("/configure-cli --"), 3, command)
 
+    @lab.exhaustive
     def test_doctor_agrees_with_status_and_summarizes_findings(self):
         self.start()
         self.type("for name in a b c d; do as_admin user create --username $name --role crypto-user --password "

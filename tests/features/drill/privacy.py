@@ -67,6 +67,7 @@ class LogTest(DrillCase):
         self.assertRegex(screen, r"(?s)job\.log.*19999.*luck")
         self.assertNotRegex(screen, "\033.31mluck|19000")
 
+    @lab.exhaustive
     def test_redirected_and_saved_reports_only_name_a_log_and_their_advice_shows_it(self):
         for output in "json", "text", "markdown", "html", "junit":
             with self.subTest(output):
@@ -90,6 +91,7 @@ class LogTest(DrillCase):
         for script in LOGGING, "touch failed\n" + LOGGING:
             self.assertNotIn("private line", self.on_terminal(script, "--output", "json"))
 
+    @lab.exhaustive
     def test_failed_baseline_names_its_log_and_the_advice_shows_it(self):
         script = "touch failed\n" + LOGGING
         for options in (), TEXT, ("--only", "baseline"):
@@ -209,6 +211,7 @@ class ServiceTest(ServiceCase):
         self.assertNotIn(PASSWORD, result.stdout + result.stderr)
         return result
 
+    @lab.exhaustive
     def test_log_of_a_service_that_stays_down_is_shown_only_in_text(self):
         report = self.drill_service("one-key", *TEXT, *SAVE_ALL).stdout
         self.assertRegex(report, r"(?s)starting with \.\.\..*service\.log.*\| C_\w+ returned.*sending \.\.\.")

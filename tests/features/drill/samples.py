@@ -257,8 +257,16 @@ class SamplesTest(signing.SharedLab):
         self.assertNotIn(r"\n", (OUTPUT / "advice.c").read_text(), "A sample must be a file in the directory 'samples'")
 
 
+def define_test(title, row):
+    def test(self):
+        self.follow(row)
+
+    name = title.lower().replace(" ", "_")
+    setattr(SamplesTest, f"test_{name}", test if name in ("duplicate_key", "pykcs11") else lab.exhaustive(test))
+
+
 for title, one in ROWS.items():
-    setattr(SamplesTest, "test_" + title.lower().replace(" ", "_"), lambda self, row=one: self.follow(row))
+    define_test(title, one)
 
 if __name__ == "__main__":
     lab.main()

@@ -44,11 +44,13 @@ def unused_port():
 
 
 class SupervisionTest(ServiceCase):
+    @lab.exhaustive
     def test_lost_login_alone_is_a_warning(self):
         trials = self.scenarios("logs-in-once", "--only", "idle-outage", *SOON, status=0)
         self.assertEqual(["stuck", "same"], [trial["verdict"] for trial in trials.values()])
         self.assertRegex(self.report["summary"], f"^Drill passed with a warning.*{LOGIN_GUESS}")
 
+    @lab.exhaustive
     def test_operation_that_the_drill_blocks_in_a_later_scenario_prevents_a_pass(self):
         os.makedirs(self.shared_file("service/state"))
         os.symlink(self.shared_file("service/state"), self.estate.path("outside"))
@@ -59,12 +61,14 @@ class SupervisionTest(ServiceCase):
             for text in result.data["summary"], result.data["limits"][0]["reason"]:
                 self.assertRegex(text, "trial 'throttle' .* hard link failed")
 
+    @lab.exhaustive
     def test_fail_fast_still_tries_both_login_behaviors(self):
         trials = self.scenarios("logs-in-once", "--only", "idle-outage", "--fail-on", "stuck", "--fail-fast", *SOON,
                                 status=1)
         self.assertEqual(["stuck", "same"], [trial["verdict"] for trial in trials.values()])
         self.assertEqual([True], [finding["depends-on-guess"] for finding in self.report["findings"]])
 
+    @lab.exhaustive
     def test_advice_depends_on_the_libraries_that_the_service_loaded(self):
         for pattern, advice, example in (("/usr/lib/*/engines-3/pkcs11.so", "uses libp11", ""),
                                          ("/usr/lib/python3/*/PyKCS11/*.so", "C_CloseAllSessions", "PyKCS11"),
@@ -76,10 +80,12 @@ class SupervisionTest(ServiceCase):
                 self.assertIn(advice, finding["advice"])
                 self.assertRegex(finding["example"], example or "^$")
 
+    @lab.exhaustive
     def test_service_that_stays_down_if_its_login_survives_fails(self):
         trials = self.scenarios("insists", "--only", "idle-outage+" + LOGIN_GUESS, *SOON, status=1)
         self.assertIn("CKR_USER_ALREADY_LOGGED_IN", trials["idle-outage+" + LOGIN_GUESS]["errors"])
 
+    @lab.exhaustive
     def test_service_that_ignores_a_failed_start_fails(self):
         trial = self.scenarios("no-second-start", "--only", "start-in-outage", "--recover-within", "3s",
                                status=1)["start-in-outage"]
@@ -100,6 +106,7 @@ class SupervisionTest(ServiceCase):
         trial, = result.data["trials"]
         self.assertEqual((0, "same", "alice"), (result.status, trial["verdict"], trial["locked-user"]))
 
+    @lab.exhaustive
     def test_dead_workers_fail_although_most_requests_succeed(self):
         result = self.run_service("dead-workers", "--only", "throttle", "--requests", "16", *SOON, "--output", "text",
                                   "--save", "drill.html")
@@ -107,20 +114,24 @@ class SupervisionTest(ServiceCase):
         self.assertIn("requires 60 consecutive successes, and saw at most 13", " ".join(result.stdout.split()))
         self.assertIn(b'<mark class="bad">STAYED DOWN', self.estate.read("drill.html"))
 
+    @lab.exhaustive
     def test_small_sample_is_not_repeated_until_it_misses_the_dead_workers(self):
         trial = self.scenarios("dead-neighbor", "--only", "throttle", "--requests", "10", *SOON, status=1)["throttle"]
         self.assertEqual(("stuck", "no-recovery"), (trial["verdict"], trial["reason"]))
         self.assertRegex(self.report["findings"][0]["advice"], "^Look for the cause in the service's log")
 
+    @lab.exhaustive
     def test_workers_that_each_fail_once_pass(self):
         trial = self.scenarios("stale-workers", "--only", "throttle", "--requests", "1", status=0)["throttle"]
         self.assertEqual(["succeeded"] + ["failed"] * 34 + ["succeeded"] * 10,
                          [each["result"] for each in trial["requests"]])
 
+    @lab.exhaustive
     def test_sample_has_at_most_100_requests(self):
         trial = self.scenarios("", "--only", "throttle", "--requests", "5000", status=0)["throttle"]
         self.assertEqual(4 + 3 + 100, len(trial["requests"]))
 
+    @lab.exhaustive
     def test_recovery_includes_the_wait_for_an_answer(self):
         trial = self.scenarios("slow-worker", "--only", "throttle", status=0)["throttle"]
         self.assertRegex(trial["outcome"], "^Back after")
@@ -156,6 +167,7 @@ class SupervisionTest(ServiceCase):
                 self.assertIn("succeeded before the drill started the service", result.data)
                 self.assertEqual("request\n", log.read_text())
 
+    @lab.exhaustive
     def test_port_in_time_wait_is_named(self):
         port = unused_port()
         result = self.run_service(port, "--network", "--only", "load,replace", request=f"curl -fsS 127.0.0.1:{port}")
@@ -164,6 +176,7 @@ class SupervisionTest(ServiceCase):
         self.scenarios(port, "--only", "start-in-outage", *SOON, request=f"curl -fsS 127.0.0.1:{port}", status=1)
         self.assertEqual(["closing-port"], self.causes())
 
+    @lab.exhaustive
     def test_successes_without_an_hsm_are_not_a_recovery(self):
         trial = self.scenarios("one-key", "--only", "replace", *SOON, request=REQUEST.replace("-fsS", "-sS"),
                                status=1)["replace"]
@@ -204,6 +217,7 @@ class SupervisionTest(ServiceCase):
         self.assertIn("The last request exited with status 22.", result.data)
         self.assertRegex(result.stderr, r"(?s)Error 1 of .*CKR_PIN_INCORRECT.*Cause")
 
+    @lab.exhaustive
     def test_works_without_root_and_without_namespaces(self):
         for prefix in one_of(self, {"user": WITH_MOUNTS["user"]} if "user" in WITH_MOUNTS else {}, WITHOUT_MOUNTS):
             with self.subTest(prefix):

@@ -166,6 +166,7 @@ class Hsm2Test(CapacityTest):
     # How many places are left for session keys on each HSM, once it is filled with token keys.
     ROOM = 6
 
+    @lab.exhaustive
     def test_the_edge(self):
         self.fill(self.ASYMMETRIC - 1, IMPORT)
         self.enter()

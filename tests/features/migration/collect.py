@@ -87,6 +87,7 @@ class CollectTest(Case):
         self.estate.restore()
         self.before = self.files()
 
+    @lab.exhaustive
     def test_throttled_commands_are_retried(self):
         self.wrap("sleep", "exit 0")
         self.estate.run("configure-cli", "--default-retry-mode", "off", check=True)
@@ -123,6 +124,7 @@ class CollectTest(Case):
                 self.assertGap(self.collect(), gap)
                 self.assertEqual(self.files(), self.before)
 
+    @lab.exhaustive
     def test_a_deleted_user_does_not_keep_the_earlier_files(self):
         """Carol has no credentials, so every run has missing data, as it does with a connected key store."""
         self.estate.ask("user", "create", "--username", "carol", "--role", "crypto-user", "--password", PASSWORD,
@@ -137,6 +139,7 @@ class CollectTest(Case):
         self.assertGap(self.collect(people=ALICE), "carol: no credentials")
         self.assertEqual((self.keys()["listed_by"], self.keys()["total_key_count"]), (["alice"], 3))
 
+    @lab.exhaustive
     def test_the_keys_that_only_a_deleted_admin_saw_are_kept_until_another_admin_lists_them(self):
         officer = "--username", "officer", "--role", "admin"
         self.estate.ask("user", "create", *officer, "--password", PASSWORD, as_user=lab.ADMIN)
@@ -165,6 +168,7 @@ class CollectTest(Case):
         self.assertGap(self.collect("new"), "the key list is incomplete", "new")
         self.assertEqual((self.keys("new")["returned_key_count"], self.keys("new")["total_key_count"]), (2, 3))
 
+    @lab.exhaustive
     def test_unknown_user_in_credentials_fails_only_if_it_may_be_a_typo(self):
         stale = f"admin officer:{PASSWORD}\n"
         self.assertGap(self.collect("new", people=ALICE + BOB + stale), "on the cluster with the role admin", "new")
@@ -179,6 +183,7 @@ class CollectTest(Case):
         self.assertGap(self.collect("new", ALICE), "bob: the user has different roles on different HSMs", "new")
         self.assertEqual(self.marks("new"), ["bob"])
 
+    @lab.exhaustive
     def test_user_without_credentials_leaves_the_inventory_incomplete(self):
         self.assertGap(self.collect(people=ALICE + ADMIN), "only an admin saw 1 of the keys")
         self.assertEqual(self.files(), self.before)
@@ -206,6 +211,7 @@ class CollectTest(Case):
             self.assertEqual(self.marks(f"new{number}"), ["carol"])
             self.assertIs(self.keys(f"new{number}")["admin_list_is_whole"], False)
 
+    @lab.exhaustive
     def test_large_page_size_is_tried_only_after_a_successful_login(self):
         small = "100 20000" + 4 * " 100"
         for refusal, sizes in ((":", "100 20000 100"), ("echo error: invalid value >&2; exit 2", small),
@@ -243,6 +249,7 @@ class CollectTest(Case):
         self.assertWhole(self.collect("new"), "new")
         self.assertEqual(self.load("new/key-stores.json"), {"CustomKeyStores": []})
 
+    @lab.exhaustive
     def test_kmsuser_without_a_key_store_logs_in_each_time(self):
         self.estate.make_users("kmsuser")
         self.wrap("aws", NO_KMS)
@@ -281,6 +288,7 @@ class CollectTest(Case):
         result = self.collect(f"--cluster-id {self.cluster} lists")
         self.assertIn("lists/cluster contains an earlier inventory of cluster-aaaaaaaaaaa", result.stderr)
 
+    @lab.exhaustive
     def test_inventory_with_a_cluster_id_replaces_one_without(self):
         self.estate.ask("key", "delete", "--filter", "attr.label=payroll0", as_user=lab.ALICE)
         self.assertWhole(self.collect(f"--cluster-id {self.cluster} lists"))
@@ -291,6 +299,7 @@ class CollectTest(Case):
         self.assertGreaterEqual(self.load("lists/kms-keys.json")["kms-keys"]["date"],
                                 self.load("lists/cluster/origin.json")["collect-origin"]["Date"])
 
+    @lab.exhaustive
     def test_files_and_gaps_of_another_cluster_are_kept(self):
         self.assertGap(self.collect(people=ALICE), "cluster/keys.json: can't list the keys of user bob")
         before, gaps = self.files(), self.load("lists/gaps.json")
@@ -424,6 +433,7 @@ class CollectTest(Case):
         self.wrap("cloudhsm-cli", NOTE_LOGINS)
         return self.collect(words, people), self.estate.read("logins").decode().split()
 
+    @lab.exhaustive
     def test_the_output_directory_remembers_a_rejected_login(self):
         wrong = "crypto-user alice:outdated\n" + BOB
         self.assertEqual(self.run_job("new", wrong)[1], ["alice", "bob"])
@@ -437,6 +447,7 @@ class CollectTest(Case):
         self.assertEqual(len(self.spare_markers()), 1)
         self.assertTrue(self.twin("new")["complete"])
 
+    @lab.exhaustive
     def test_an_unwritable_state_directory_is_not_needed(self):
         self.estate.write("state", "")
         result = self.collect("new", "crypto-user alice:outdated\n" + BOB)
@@ -446,6 +457,7 @@ class CollectTest(Case):
         os.remove(self.estate.path(re.search("and then remove the file (.*)", result.stderr)[1]))
         self.assertWhole(self.collect("new"), "new")
 
+    @lab.exhaustive
     def test_a_masked_spare_marker_names_nobody_and_outlasts_a_change_of_placeholders(self):
         self.estate.make_users("carol", "dave")
         wrong = ALICE + "crypto-user dave:outdated\n"
@@ -489,6 +501,7 @@ class CollectTest(Case):
         self.assertEqual(path.read_text("utf-8"), text)
         self.estate.lab_command("check", "--inventory", "my inventory")
 
+    @lab.exhaustive
     def test_only_a_possible_password_rejection_is_recorded(self):
         def refuse(text):
             return f"""{{ echo '{{"error_code": 1, "data": "{text}"}}'; exit 1; }}"""
@@ -527,6 +540,7 @@ class CollectTest(Case):
             self.assertNotIn(PASSWORD, result.stderr)
         self.assertFalse(os.path.exists(self.estate.path("logins")))
 
+    @lab.exhaustive
     def test_credentials_file_is_limited_to_1_mib(self):
         largest = (1023 * "#" + "\n") * 1023 + ALICE.rjust(1024)
         self.assertEqual(self.collect("--plan new", largest).status, 0)
@@ -561,6 +575,7 @@ class CollectTest(Case):
         self.assertEqual(cluster["TagList"], [{"Key": "tag-0001", "Value": "user0001"}])
         self.assertEqual(cluster["BackupRetentionPolicy"]["Value"], "90")
 
+    @lab.exhaustive
     def test_mask_reports_files_left_by_earlier_runs(self):
         os.makedirs(self.estate.path("elsewhere/lists"))
         result = self.collect("--mask lists", ALICE, shell="env CDPATH=elsewhere sh")

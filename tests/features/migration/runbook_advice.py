@@ -59,6 +59,7 @@ class LabelTest(TeamCase):
         self.verify(self.migrate())
         self.assertEqual(len(self.find(self.other, "bob", "signer")), 1)
 
+    @lab.exhaustive
     def test_another_teams_public_and_shared_keys_stop_the_run_if_our_user_exists(self):
         self.add_user(self.other, "alice")
         self.add_pair(self.other, "bob", "signer")
@@ -157,6 +158,7 @@ class OptionTest(TeamCase):
         self.assertEqual(self.paste_options(), ["--leave-user", "bob"])
         self.migrate("--preflight")
 
+    @lab.exhaustive
     def test_a_user_who_is_newer_than_the_plan_needs_a_new_inventory(self):
         self.plan_it(*KMS, *self.collect())
         self.add_user(self.source, "late", "theirs")
@@ -247,11 +249,13 @@ class SlipTest(TeamCase):
                  "--password", PASSWORD, "--deregister-mfa")
         return self.failed_preflight()
 
+    @lab.exhaustive
     def test_lost_mfa_needs_only_a_new_plan_if_the_destination_is_kms(self):
         output = self.preflight_after_losing_mfa(*KMS)
         self.assertRegex(output, "Warning: .*'localhsm plan.*\n.*MFA or quorum settings of user alice")
         self.assertNotIn("enable it again", output)
 
+    @lab.exhaustive
     def test_lost_mfa_must_be_enabled_again(self):
         output = self.preflight_after_losing_mfa(self.up())
         self.assertRegex(output, "Warning: .*enable it again with 'user change-mfa token-sign'.*\n +alice")
@@ -295,6 +299,7 @@ class InPlaceTest(TeamCase):
                                     "These users don't match.*\n +User idle", "These users are locked out.*\n +officer")
         self.assertNotIn("--approve", self.failed_preflight(*ALL_OVERRIDES))
 
+    @lab.exhaustive
     def test_a_change_to_another_teams_shared_key_stops_the_preflight(self):
         self.add_user(self.source, "bob")
         self.ask(self.source, "bob", *AES, "lent", "--share-crypto-users", "alice")
@@ -304,6 +309,7 @@ class InPlaceTest(TeamCase):
                  "--value", "true")
         self.assertNothingOverrides('These keys don\'t match.*\n.*"lent" has changed')
 
+    @lab.exhaustive
     def test_a_lower_quorum_value_stops_the_preflight(self):
         set_quorum = "quorum", "token-sign", "set-quorum-value", "--service", "user", "--value"
         self.add_approvers("second", "third")
@@ -312,6 +318,7 @@ class InPlaceTest(TeamCase):
         self.ask(self.source, "admin", *set_quorum, "2")
         self.assertNothingOverrides("These quorum values are lower")
 
+    @lab.exhaustive
     def test_a_key_with_too_few_approvers_stops_the_preflight(self):
         self.add_user(self.source, "bob")
         self.estate.lab_command("approve", "--register", f"alice:{PASSWORD}", "--register", f"bob:{PASSWORD}")
@@ -366,12 +373,14 @@ class InPlaceTest(TeamCase):
         self.estate.lab_command("cloudhsmv2", "modify-cluster", "--cluster-id", self.source, "--hsm-type",
                                 "hsm2m.medium")
 
+    @lab.exhaustive
     def test_a_key_that_was_synchronized_after_the_plan_counts_as_migrated(self):
         self.plan_with_an_unsynchronized_key()
         output = self.migrate("--allow-warnings").stdout
         self.assertIn("2 of 2 keys were migrated", output)
         self.assertNotIn("failed", output)
 
+    @lab.exhaustive
     def test_such_a_key_still_fails_if_it_is_lost(self):
         self.plan_with_an_unsynchronized_key()
         self.start_migration()

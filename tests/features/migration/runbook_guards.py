@@ -49,6 +49,7 @@ class GuardTest(SmallEstate):
                          [])
         self.assertEqual(self.runbook_files(), self.planned_files)
 
+    @lab.exhaustive
     def test_rehearsal_requires_localhsm_run_and_the_simulated_client(self):
         self.plan_to_other()
         self.assertStopped("Specify --rehearsal or --real", status=2)
@@ -118,6 +119,7 @@ class DryRunTest(SmallEstate):
                 self.keys(SOURCE), self.estate.ask("user", "list", "--cluster-id", self.other), self.estate.config(),
                 self.runbook_files())
 
+    @lab.exhaustive
     def test_dry_run_prints_commands_and_changes_nothing(self):
         for destination, commands in (
                 (["--destination-cluster-id", self.other], ["user create", "key unwrap rsa-aes", "--payload-approval"]),
@@ -136,6 +138,7 @@ class DryRunTest(SmallEstate):
 
 
 class DryRunWithQuorumTest(RunbookTest):
+    @lab.exhaustive
     def test_dry_run_assumes_that_planned_signing_keys_are_registered(self):
         inventory = Inventory(random.Random(10), users=2)
         inventory.add("root", sharees=["user1"], quorum=2, trusted=True, wrap=True, modifiable=False)

@@ -105,6 +105,7 @@ class CloneTest(Case):
         self.assertIn("CREATE_IN_PROGRESS", [hsm["State"] for hsm in self.hsms(SOURCE)])
         self.assertIn("This run doesn't delete that HSM", self.migrate("--preflight").stdout)
 
+    @lab.exhaustive
     def test_a_plan_in_a_copy_of_the_directory_does_not_count_the_temporary_hsm(self):
         self.make_plan("--to", "cluster")
         stopped = self.migrate(status=130, env={"HOOK_PATTERN": "create-hsm", "AFTER": 'kill "$RUNBOOK"'})
@@ -179,6 +180,7 @@ class CloneTest(Case):
 
 
 class NewClusterTest(Case):
+    @lab.exhaustive
     def test_an_approved_run_resumes_while_the_cluster_is_being_created(self):
         self.make_plan(*NEW_CLUSTER)
         approval = "--approve", re.search(r"pass --approve (\w+)", self.migrate("--preflight").stdout)[1]
@@ -281,6 +283,7 @@ class KmsTest(Case):
             self.assertIn(counts, result.stdout)
             self.assertIn(counts, self.verify(result)["summary"])
 
+    @lab.exhaustive
     def test_a_refused_run_does_not_delete_an_adopted_key(self):
         self.make_plan("--to", "kms", *ONE_KEY)
         theirs = self.estate.ask("key", "generate-symmetric", "aes", "--key-length-bytes", "32", "--label",

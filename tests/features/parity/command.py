@@ -33,6 +33,7 @@ class ParityTest(LabTest):
         self.recording = Recording(self.text)
         self.count = len(self.recording.steps)
 
+    @lab.exhaustive
     def test_self_check_leaves_the_users_estate_alone(self):
         estate = self.lab.estate("keys")
         estate.lab_command("set", "journal", "on")
@@ -95,6 +96,7 @@ class ParityTest(LabTest):
         self.assertIn("SESSION_ANSWERS", guesses(report, "confirmed"))
         self.assertEqual("CREDENTIALS" in guesses(report, "confirmed"), probing.is_judged("text", "CREDENTIALS"))
 
+    @lab.exhaustive
     def test_guess_is_judged_only_by_steps_that_tested_it(self):
         self.recording.header["simulated"] = False
         self.recording.refuse("hsm-info", "Rejected")
@@ -120,6 +122,7 @@ class ParityTest(LabTest):
                              "quorum[0]", "mfa[0]", "locked", "colour"))})
         self.assertEqual(differences(lambda user: user["username"] != "admin" and user), set())
 
+    @lab.exhaustive
     def test_reformatted_and_truncated_recording_is_accepted(self):
         lines = ["probe: a message", *(json.dumps(json.loads(line), indent=2) for line in self.text.splitlines()[:-1])]
         text = "\n\n".join([*lines, '{"end":tr']).replace("\n", "\r\n")
@@ -130,10 +133,12 @@ class ParityTest(LabTest):
         self.assertIn("missing its final record", incomplete)
         self.assertIn("Line 1 of the input file was ignored", skipped)
 
+    @lab.exhaustive
     def test_leftover_test_users_and_keys_are_reported(self):
         notes = parity(self.estate, self.text + '{"end":true,"left":["user lhprobe_a"]}\n').data["notes"]
         self.assertIn("couldn't delete 1 of the test users and keys", notes[-1])
 
+    @lab.exhaustive
     def test_invalid_recordings_are_rejected(self):
         header, first, *rest = self.text.splitlines(keepends=True)
         many = "".join(f'{{"step":"{number}","words":"","out":"","err":""}}\n' for number in range(4001))

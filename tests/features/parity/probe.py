@@ -178,6 +178,7 @@ class Guards(Case):
         self.wrap(wrapper + """[ "$1" != quorum ] || { cloudhsm-cli "$@" | jq 'del(.data.cluster)'; exit; }""")
         self.probe(*self.level_2, "--clean")
 
+    @lab.exhaustive
     def test_localhsm_configuration_is_ignored_with_a_real_client(self):
         self.begin("configure-cli --disable-key-availability-check", "empty_single")
         self.wrap('[ "$1" != --version ] || exec echo cloudhsm-cli 5.18.1')
@@ -185,6 +186,7 @@ class Guards(Case):
         self.estate.write("etc/cloudhsm-cli.cfg", '{"clusters": []}')
         self.assertGuarded("--disable-key-availability-check")
 
+    @lab.exhaustive
     def test_cluster_with_a_quorum_or_mfa_is_rejected(self):
         for command, change, text in (("quorum token-sign", ".data.user = 2", "must show 1"),
                                       ("user list", '.data.users[1].mfa = [{strategy: "token-sign"}]', "MFA")):
@@ -197,6 +199,7 @@ class Guards(Case):
         self.begin(recipe="empty_single")
         self.assertGuarded("--disable-key-availability-check")
 
+    @lab.exhaustive
     def test_a_wrong_password_is_tried_once(self):
         self.begin("echo 'admin morgana:incorrect' >people")
         self.wrap('[ -z "$CLOUDHSM_PIN" ] || echo >>"$NOTES/logins"; cloudhsm-cli "$@"; exit 0')
@@ -234,6 +237,7 @@ class Recording(Case):
         self.assertNotIn(SECRET, self.estate.read("arguments").decode())
         self.assertEqual(os.listdir(self.estate.path("tmp")), [])
 
+    @lab.exhaustive
     def test_level_1_on_a_cluster_in_use(self):
         self.begin(f"create mallory crypto-user; create data crypto-user; {LEAVE_KEY}")
         before = self.lists()
@@ -245,6 +249,7 @@ class Recording(Case):
         self.assertEqual([each["username"] for each in json.loads(self.steps["user-list"]["out"])["data"]["users"]],
                          ["admin", "lhprobe_old", "app_user"])
 
+    @lab.exhaustive
     def test_private_data_is_masked_without_word_boundaries(self):
         self.begin("create mallory crypto-user")
         line = '{"%s": 1, "%s": 2} \x1b[1m%s \\n%s x%s \x1b[31m%s \\n%s {"mallory": "mallorys"}\n'
@@ -272,6 +277,7 @@ class Recording(Case):
         self.assertEqual(self.steps["hsm-info"]["err"],
                          "".join(form.format(each, "<user>") for each in masks.values()) + kept)
 
+    @lab.exhaustive
     def test_random_data_that_resembles_an_address_or_a_name_is_kept(self):
         self.begin()
         address = self.estate.config()["clusters"][0]["cluster"]["servers"][0]["hostname"]

@@ -174,6 +174,7 @@ class SignatureTest(Approvals):
             approve(path, signature)
         admin.data(*CREATE, "--approval", path)
 
+    @lab.exhaustive
     def test_signatures_on_a_key(self):
         alice, before = self.member("alice", USER_ROLE), self.state()
         for service, words in ("key-usage", SIGN), ("key-management", SHARE):
@@ -195,6 +196,7 @@ class SignatureTest(Approvals):
             before = self.state()
             self.refuse(alice, (*words, "--approval", path), BAD_SIGNATURE, before)
 
+    @lab.exhaustive
     def test_an_approver_who_is_one_no_more(self):
         """What counts is who may approve when the operation is carried out."""
         admin = self.member("admin")
@@ -368,6 +370,7 @@ class TokenTest(Approvals):
         approve(user, self.entry(user, "second"))
         admin.data(*CREATE, "--approval", user)
 
+    @lab.exhaustive
     def test_more_than_there_are_admins(self):
         self.estate.restore()
         admin = self.member("admin")
@@ -417,6 +420,7 @@ class LostHsmTest(Approvals):
         changed, = (hsm for hsm in (first, second) if self.state_without(hsm) == before)
         return changed
 
+    @lab.exhaustive
     def test_a_token_of_one_hsm_is_none_of_another(self):
         """An HSM that was unreachable has no record in the token file, so it rejects the change."""
         for hsm in signing.hsm_ids(self.estate):
@@ -454,6 +458,7 @@ class LostHsmTest(Approvals):
         signing.write_json(self.estate.path("spoilt.token"), {**token, "signatures": entries})
         return "spoilt.token"
 
+    @lab.exhaustive
     def test_records_of_one_hsm_do_not_stand_for_the_other(self):
         """Two may sign what they like: each HSM wants to find its own record in it."""
         changed = []
@@ -607,6 +612,7 @@ class BrokenFileTest(Approvals):
     TWICE = re.compile(r"\AInvalid token file \S*/spoilt.token: line 1, column \d+: "
                        r"this field is already defined on line 1\. Remove one of the two\Z")
 
+    @lab.exhaustive
     def test_a_member_that_stands_there_twice(self):
         """Which of the two would count is anybody's guess."""
         admin, before = self.member("admin"), self.state()
@@ -627,6 +633,7 @@ class BrokenFileTest(Approvals):
         self.assertEqual(self.state(), before)
         admin.data(*CREATE, "--approval", path)
 
+    @lab.exhaustive
     def test_registration(self):
         """By one who is registered already: the key stays the one that it was."""
         third = self.member("third")
@@ -717,6 +724,7 @@ class BrokenFileTest(Approvals):
             yield "two keys", self.estate.write("two.pub", public + file.read()), pem
         yield "DER", self.estate.write("der.pub", base64.b64decode(b"".join(public.splitlines()[1:-1]))), pem
 
+    @lab.exhaustive
     def test_answers_of_a_second_factor(self):
         """Given to a login and to a change: neither counts as a wrong password, but for good files with bad
         signatures."""
@@ -786,6 +794,7 @@ class BrokenFileTest(Approvals):
         self.assertEqual(member.login_mfa(self.ring.of("third"))["data"], WRONG)
         self.assertEqual(member.login_mfa(member.pair)["error_code"], 0)
 
+    @lab.exhaustive
     def test_trust_anchors(self):
         admin, before = self.member("admin"), self.state()
         good = signing.openssl("req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout",
