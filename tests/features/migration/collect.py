@@ -612,7 +612,7 @@ class KeyStore(Case):
 
 class MfaTest(Case):
     """Tests MFA logins. Alice uses MFA, owns a key, and has a password that needs quoting."""
-    PASSWORD = "it's a \\ \"$x\" #1"
+    PASSWORD = "it's a \\ \"$unexpanded\" #1"
     ALICE = f"crypto-user alice:{PASSWORD}\n"
 
     @classmethod
@@ -641,7 +641,7 @@ class MfaTest(Case):
         self.assertGap(result, "bob: no credentials")
         self.assertEqual((self.keys()["listed_by"], self.keys()["total_key_count"]), (["alice"], 1))
         self.assertEqual(self.load("lists/cluster/mtls-enforcement.json")["data"], {"mtls-enforcement-level": "none"})
-        self.assertNotIn("$x", result.stderr + self.estate.read("logins").decode(errors="replace"))
+        self.assertNotIn("$unexpanded", result.stderr + self.estate.read("logins").decode(errors="replace"))
         self.assertEqual(os.listdir(self.estate.path("tmp")), [])
 
     @lab.exhaustive
